@@ -16,7 +16,11 @@ const OTHERS: Readonly<Record<string, readonly [type: string, about: string]>> =
   activation: ["'tanh' | 'relu' | 'silu'", 'The activation function'],
   observationLayout: ["'table' | 'grid' | 'flat'", 'How the network reads a two-dimensional observation'],
   memory: ['number', 'The units of a GRU, for a partially observable environment'],
-  frameStack: ['number', 'The number of observations that the policy sees at once'],
+  frameStack: [
+    'number | string | readonly string[] | Readonly<Record<string, number>>',
+    'The number of observations that the policy sees at once, or that number for some parts, such as { camera: 4, joints: 8 }',
+  ],
+  actionHistory: ['number', 'The number of its last actions that the policy sees, for an environment whose actions take effect late'],
   maxRows: ['number', 'The rows that a sequence is padded to in training'],
   trialEpisodes: ['number', 'For meta-learning: the episodes over which the policy keeps its recurrent state'],
   horizonSteps: ['number', 'The step at which the schedules end, for a run that is trained in several calls'],

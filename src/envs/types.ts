@@ -60,6 +60,8 @@ export interface ObservationPart {
   readonly isCopy?: true
   /** Set by the wrapper `criticOnly` for a part that only the critics read. A wrapper that reshapes or copies the part keeps this mark. */
   readonly isCriticOnly?: true
+  /** Set for the part that the wrapper `lastAction` has added. It is the last part, and no normaliser changes it. */
+  readonly isAction?: true
   /** Set by the wrapper that has scaled an image, so that a buffer can store the values that the environment gave. */
   readonly scaling?: ImageScaling
   /** Set by the wrapper `frameStack`: the last axis holds this many frames, oldest first. An episode begins with its first frame repeated. */

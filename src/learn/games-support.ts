@@ -14,9 +14,13 @@ interface GameRun {
   readonly recurrent: boolean
 }
 
-/** The wrappers that do not suit games, each with the reason. */
+const MIXED_MOVES = "would mix the two players' moves; put earlier moves into the observation"
+
+/** The wrappers and settings that do not suit games, each with the reason. */
 const WRAPPERS = new Map([
   ['frameStack', "would show a player the other's observations; put earlier moves into the observation"],
+  ['actionHistory', MIXED_MOVES],
+  ['lastAction', MIXED_MOVES],
   ['stickyActions', "would repeat the other player's move"],
   ['normaliseRewards', 'would add up the rewards of both players; scale them in the environment'],
 ])

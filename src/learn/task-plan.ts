@@ -12,6 +12,7 @@ import type { Preset } from './algorithms/definition.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, withNatureCnn } from './defaults/entry.ts'
 import { forLargeGoals } from './defaults/goals.ts'
+import { besideActions } from './defaults/history.ts'
 import { inheritedNetwork } from './defaults/inherited.ts'
 import { networkPlan } from './defaults/layers.ts'
 import { collectsAlone, defaultLag, requireLagFits } from './defaults/policy-lag.ts'
@@ -72,7 +73,7 @@ export function planTask(task: Task): TaskPlan {
   const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
   const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
   const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
-  const planned = task.network ?? networkFor(algorithm, plan, wrapped)
+  const planned = task.network ?? networkFor(algorithm, besideActions(plan, wrapped.observationSpace), wrapped)
   const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
   requireLayout(task, network)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)

@@ -14,8 +14,10 @@ export interface TaskChoices {
   readonly wrappers?: readonly WrapperUse[]
   /** The wrappers from rl-zoo3's `env_wrapper`. They are applied before all other wrappers, and replace those with the same id. */
   readonly innerWrappers?: readonly WrapperUse[]
-  /** The number of stacked frames; 1 turns stacking off. */
-  readonly frameStack?: number
+  /** The number of stacked frames, for all parts of the observation or for the named ones; 1 turns stacking off. */
+  readonly frameStack?: number | Readonly<Record<string, number>>
+  /** The number of its last actions that the policy sees. */
+  readonly actionHistory?: number
   /** Units of the dense layers. */
   readonly layers?: readonly number[]
   /** The units of the critic's dense layers. If given, the critic shares no dense layer with the actor. */

@@ -1,8 +1,10 @@
 /** Preprocesses one observation at a time for a trained policy's network, exactly as the wrappers did in training. */
 
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
+import { actionRowSize, writeActionRow } from '../envs/wrappers/action-row.ts'
 import { presentRows } from '../envs/wrappers/columns.ts'
 import { interleave } from '../envs/wrappers/planes.ts'
+import { pushFrame, stackedWidth } from '../envs/wrappers/stacking.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { product, requireLength } from '../util/shapes.ts'
 
@@ -15,6 +17,8 @@ export interface Stage {
   apply(x: Float32Array, beyond?: Beyond): Float32Array
   /** The stage's state within an episode. All zeros at the start of an episode. */
   readonly state?: Float32Array
+  /** Takes note of the policy's action, in the environment's units. */
+  acted?(action: ArrayLike<number>): void
 }
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
@@ -43,6 +47,11 @@ export function stagesOf(observe: readonly ObservationStage[], width: number, wa
       requireLength('copy', { length: Math.min(size, wide - from) }, size)
       wide += size
       return copying(wide, (values, source) => values.copyWithin(source.length, from, from + size))
+    }
+    if (stage.kind === 'lastAction') {
+      const made = lastAction(stage, wide)
+      wide = made.width
+      return made
     }
     if (stage.kind === 'normaliseRows') return rowNormalisation(stage, wide, warn)
     const made =
@@ -142,25 +151,25 @@ function stack(stage: StageOf<'stack'>, width: number): Stage {
     runs.reduce((sum, { cells, depth }) => sum + cells * depth, 0),
   )
   // Element 0 is 1 once the episode has begun. The stacked frames follow.
-  const state = new Float32Array(runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 1))
+  const state = new Float32Array(1 + stackedWidth(runs))
   const out = state.subarray(1)
   return {
     width: out.length,
     state,
     apply(x) {
-      const begun = state[0] === 1
-      let from = 0
-      let at = 0
-      for (const { cells, depth, frames } of runs) {
-        const stride = depth * frames
-        for (let cell = 0; cell < cells; cell++, from += depth, at += stride) {
-          const frame = x.subarray(from, from + depth)
-          if (begun) out.copyWithin(at, at + depth, at + stride)
-          for (let to = begun ? at + stride - depth : at; to < at + stride; to += depth) out.set(frame, to)
-        }
-      }
+      pushFrame(runs, x, 0, out, 0, state[0] === 0)
       state[0] = 1
       return out
     },
+  }
+}
+
+/** Equivalent to the wrapper lastAction. */
+function lastAction(stage: StageOf<'lastAction'>, width: number): Stage {
+  const state = new Float32Array(actionRowSize(stage))
+  return {
+    ...copying(width + state.length, (values) => values.set(state, width)),
+    state,
+    acted: (action) => writeActionRow(stage, action, state),
   }
 }

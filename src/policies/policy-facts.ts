@@ -14,6 +14,7 @@ import { type ActionBounds, boundsWithin, type Reach, UNBOUNDED } from '../envs/
 import { isConstant, resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
 import { copiedRun } from '../envs/wrappers/copy-part.ts'
 import { gridOf } from '../envs/wrappers/grid.ts'
+import { actionRowOf } from '../envs/wrappers/last-action.ts'
 import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
@@ -65,6 +66,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const shapeOf = wrapper.id === 'grid' ? gridOf : wrapper.id === 'table' ? tableOf : null
     const planes = shapeOf?.(inner.observationSpace, wrapper.options).planes ?? null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
+    if (wrapper.id === 'lastAction') observe.push({ kind: 'lastAction', ...actionRowOf(inner.actionSpace, wrapper.options) })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
     if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
     if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))
@@ -73,7 +75,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   }
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
-  const channelsFirst = channelsFirstImages((spaces[0] ?? whole).observationSpace)
+  const channelsFirst = input.length > 1 ? [] : channelsFirstImages((spaces[0] ?? whole).observationSpace)
   const sequences = sequencesIn(inner.observationSpace)
   const { version, storedSpaces } = findEnvironment(id, options)
   const declaredSpaces = declaredSpacesOf(id, options, inner)
@@ -108,7 +110,6 @@ function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrap
 }
 
 function channelsFirstImages(space: BoxSpace): Planes[] {
-  if (space.shape.length > 1) return []
   return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
 }
 
@@ -172,9 +173,8 @@ function deviation({ options: { epsilon = 1e-8, deferred } }: WrapperUse, moment
 }
 
 function stacking({ options }: WrapperUse, space: BoxSpace): ObservationStage {
-  const { frames = 4 } = options as { frames?: number }
-  const runs = stackedRuns(space, frames)
-  return runs.length === 1 ? { kind: 'stack', frames, depth: runs[0]!.depth } : { kind: 'stack', runs }
+  const runs = stackedRuns(space, options)
+  return runs.length === 1 ? { kind: 'stack', frames: runs[0]!.frames, depth: runs[0]!.depth } : { kind: 'stack', runs }
 }
 
 function actionFacts(space: Space, stages: readonly ActionStage[], isSquashed: boolean): PolicyFacts['action'] {

@@ -162,6 +162,7 @@ class NetworkPolicy implements TrainedPolicy {
     this.#taken = this.#discreteAction(deterministic, masked)
     const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#continuousAction(deterministic)]
     if (trialEpisodes > 0) writeAction(this.#choices, row, this.#observed.fill(0), this.#width)
+    for (const stage of this.#stages) stage.acted?.(row)
     return action.kind === 'discrete' ? row[0]! : Float32Array.from(row)
   }
 

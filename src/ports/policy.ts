@@ -69,6 +69,11 @@ export type ObservationStage =
     }
   /** Appends a copy of the `size` values from `from` on. */
   | { readonly kind: 'append'; readonly from: number; readonly size: number }
+  /**
+   * Appends the last action, or zeros at the start of an episode: each discrete component of `choices` options one-hot, and then each
+   * continuous action, mapped linearly from its `bounds` in the environment's units to [-1, 1]. A null bound leaves the action as it is.
+   */
+  | { readonly kind: 'lastAction'; readonly choices: readonly number[]; readonly bounds: readonly (readonly [number, number] | null)[] }
   /** Transposes a grid of `size` values from channels-first to channels-last. */
   | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number }
   /**

@@ -7,8 +7,8 @@ import { describedVector } from '../envs/fit/described.ts'
 import { goalsOf } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import { algorithmsWith } from '../learn/algorithms/registry.ts'
+import { stacksGoals } from '../learn/defaults/history.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
-import { hasPicture } from '../learn/networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions } from '../learn/presets.ts'
 import type { Task } from '../learn/task.ts'
 import { planTask } from '../learn/task-plan.ts'
@@ -93,15 +93,15 @@ function isAccepted(propose: Propose, algorithm?: string): boolean {
  * gave them.
  */
 export function wrapperObstacle(run: Task): string | null {
-  const space = describedVector(run.environment, run.environmentOptions).observationSpace
-  const changing = planTask(run).wrappers.find(
+  const inner = describedVector(run.environment, run.environmentOptions)
+  const [space, { wrappers }] = [inner.observationSpace, planTask(run)]
+  const changing = wrappers.find(
     ({ id, options }) =>
       id === 'clipRewards' ||
       (id === 'normaliseRewards' && !options.deferred) ||
       (id === 'normaliseObservations' && normalisationOf(run.algorithm, run.hyperparameters) !== 'deferred') ||
       (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
-      // If the observation contains an image, only the image is stacked, so the goals are unchanged.
-      (id === 'frameStack' && !hasPicture(space)),
+      (id === 'frameStack' && stacksGoals(wrappers, inner)),
   )
   return changing === undefined ? null : `the wrapper ${changing.id} changes goals or rewards before they are stored`
 }

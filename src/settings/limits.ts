@@ -66,7 +66,7 @@ export const SHARING_PERIOD_TIMES = 10
  */
 export const LOG_STD_INIT_RANGE = [-10, 5] as const
 
-/** The largest value of `--set frameStack`. Atari uses 4, and beyond a few dozen frames a network gains little. */
+/** The largest value of `--set frameStack` and `--set actionHistory`. Atari uses 4, and beyond a few dozen frames a network gains little. */
 export const MAX_FRAME_STACK = 64
 
 /**

@@ -314,8 +314,12 @@ export function hyperparametersIn(set: Assigned): Assigned {
 
 /** One sentence for each setting that cannot be used in a turn-based game. */
 function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: GivenSettings): readonly string[] {
-  const { wrappers = [], frameStack = 1 } = choices
-  const ids = [...wrappers.map(({ id }) => id), ...(frameStack > 1 ? ['frameStack'] : [])]
+  const { wrappers = [], frameStack = 1, actionHistory = 0 } = choices
+  const ids = [
+    ...wrappers.map(({ id }) => id),
+    ...(frameStack === 1 ? [] : ['frameStack']),
+    ...(actionHistory > 0 ? ['actionHistory'] : []),
+  ]
   return [
     ...gameFaults({ algorithm, wrappers: ids, recurrent: hasMemory(choices) }),
     ...(typeof actors === 'number' && actors > 0

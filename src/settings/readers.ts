@@ -158,6 +158,7 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
 export const TASK_ASSIGNMENTS = [
   'wrappers',
   'frameStack',
+  'actionHistory',
   'layers',
   'convolutions',
   'memory',
@@ -172,7 +173,7 @@ export const TASK_ASSIGNMENTS = [
 ]
 
 /** Matches the settings of Stable-Baselines3 and rl-zoo3 whose values may be lists or maps. */
-const NESTED = /^(?:net_arch|train_freq|callback|\w+_kwargs|\w+_wrapper)$/
+const NESTED = /^(?:net_arch|train_freq|frame_stack|callback|\w+_kwargs|\w+_wrapper)$/
 
 const PYTHON_WORDS: ReadonlyMap<unknown, string> = new Map(Object.entries({ True: 'true', False: 'false', None: 'null' }))
 

@@ -2,7 +2,8 @@
  * Reads the `--set` values for a task's wrappers and network. On the command line they are all text:
  *
  *   wrappers=normaliseObservations,frameStack:frames=4    innermost first, or none
- *   frameStack=4                                          the number of stacked observations
+ *   frameStack=4                                          the number of stacked observations; or camera:4,joints:8 for some parts
+ *   actionHistory=8                                       the number of its last actions that the policy sees
  *   layers=128,128                                        the units of the dense layers, or none
  *   criticLayers=256,256                                  the critic's layers; it then shares none with the actor
  *   normalize=true                                        normalise observations and rewards; or VecNormalize's arguments
@@ -18,6 +19,7 @@
 
 import * as z from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
+import { USUAL_FRAMES } from '../learn/defaults/history.ts'
 import { OBSERVATION_LAYOUTS } from '../learn/defaults/shapes.ts'
 import type { TaskChoices } from '../learn/task.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
@@ -36,8 +38,10 @@ const NONE = 'none'
 
 const wrapperList = z.array(z.strictObject({ id: z.string(), options: z.record(z.string(), z.unknown()).default({}) }))
 
+const namedFrames = z.array(z.tuple([z.string().min(1), z.int().min(1).max(MAX_FRAME_STACK)])).min(1)
+
 export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
-  const frameStack = wholeAssignment('frameStack', assigned, 1, MAX_FRAME_STACK, faults)
+  const actionHistory = wholeAssignment('actionHistory', assigned, 0, MAX_FRAME_STACK, faults)
   const memory = wholeAssignment('memory', assigned, 1, MAX_MEMORY_UNITS, faults)
   const read = <T>(name: string, of: (value: HyperValue) => T | null, like: string): T | undefined => {
     const value = assigned[name]
@@ -46,6 +50,10 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     if (result === null) faults.add('usage', `${assignedName(name)} must be written like ${like}, not ${shown(value)}`)
     return result ?? undefined
   }
+  const frameStack =
+    typeof assigned.frameStack === 'string'
+      ? read('frameStack', readFrames, `4, or "camera:4,joints:8" for some parts of the observation, with 1 to ${MAX_FRAME_STACK} frames`)
+      : wholeAssignment('frameStack', assigned, 1, MAX_FRAME_STACK, faults)
   const wrappers = read('wrappers', readWrappers, '"normaliseObservations,frameStack:frames=4", or none')
   const layers = read('layers', readLayers, '"128,128", or none')
   const criticLayers = read('criticLayers', readLayers, '"256,256", or none')
@@ -71,6 +79,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     ...(wrappers === undefined || unknown.length > 0 ? {} : { wrappers }),
     ...(innerWrappers.length > 0 && { innerWrappers }),
     ...(frameStack === undefined ? {} : { frameStack }),
+    ...(actionHistory === undefined ? {} : { actionHistory }),
     ...(layers === undefined ? {} : { layers }),
     ...(convolutions === undefined ? {} : { convolutions }),
     ...(criticLayers && { criticLayers }),
@@ -113,6 +122,19 @@ function readWrapper(word: string): { readonly id: string; readonly options: obj
   const options = given.map((option) => option.split('='))
   if (id === '' || options.some((pair) => pair.length !== 2 || !Number.isFinite(asNumber(pair[1])))) return null
   return { id, options: Object.fromEntries(options.map(([name, number]) => [name, asNumber(number)])) }
+}
+
+/** Reads the frames of named parts from a map, or from a list such as `camera,joints:8`. */
+function readFrames(value: HyperValue): Readonly<Record<string, number>> | null {
+  const map = listIn(value) ? null : structureIn(value)
+  const pairs = map
+    ? Object.entries(map)
+    : (listIn(value) ?? wordsOf(value)).map((word) => {
+        const [name = '', frames = USUAL_FRAMES] = String(word).split(/:(?=[^:]*$)/)
+        return [name, asNumber(frames)]
+      })
+  const { data } = namedFrames.safeParse(pairs)
+  return data ? Object.fromEntries(data) : null
 }
 
 function readLayers(value: HyperValue): readonly number[] | null {

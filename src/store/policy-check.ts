@@ -81,6 +81,10 @@ function isObservationStage(stage: unknown): stage is object {
     return runs === undefined
       ? isSize(frames) && isSize(depth)
       : isListOf(runs, (run) => isObject(run) && [run.cells, run.depth, run.frames].every(isSize))
+  if (kind === 'lastAction')
+    return (
+      isListOf(stage.choices, isSize) && isListOf(stage.bounds, (pair) => pair === null || (isListOf(pair, isNumber) && pair.length === 2))
+    )
   if (kind === 'append') return isRun(stage)
   if (kind === 'transpose') return isRun(stage) && isSize(stage.channels) && Number(stage.size) % stage.channels === 0
   if (kind === 'scale')

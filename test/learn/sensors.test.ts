@@ -99,7 +99,7 @@ function tuned(before: Task, after: Task) {
   return { weights, fitted, plan, expected: acting(before, weights.plan, weights).actions, ...acting(after, plan, fitted.weights) }
 }
 
-const SAME: readonly (readonly [before: string, after: string, settings: Partial<Task>])[] = [
+const SAME: readonly (readonly [before: string, after: string, settings: Partial<Task>, added?: Partial<Task>])[] = [
   ['joints', 'barometer gear joints', { frameStack: 4 }],
   ['flags', 'barometer flags', { memory: 8 }],
   ['flags joints', 'arm flags', {}],
@@ -111,12 +111,21 @@ const SAME: readonly (readonly [before: string, after: string, settings: Partial
   ['joints', 'camera joints', { algorithm: 'sac' }],
   ['camera joints', 'barometer camera joints', {}],
   ['joints', 'camera joints', {}],
+  ['joints', 'camera joints', { frameStack: 3 }],
+  ['joints', 'camera joints', { algorithm: 'sac', frameStack: 3, actionHistory: 2 }],
+  ['camera joints', 'barometer camera arm', { frameStack: { joints: 2 } }],
+  ['joints', 'joints', {}, { actionHistory: 3 }],
+  ['joints', 'joints', { algorithm: 'sac', actionHistory: 1 }, { actionHistory: 3, frameStack: 2 }],
+  ['camera', 'camera', {}, { actionHistory: 2 }],
+  ['camera', 'camera', { frameStack: 2 }, { frameStack: 3 }],
+  ['camera', 'camera', { algorithm: 'sac', frameStack: 1 }, { frameStack: 2 }],
+  ['camera joints', 'camera joints', { frameStack: { camera: 2 } }, { frameStack: 4 }],
 ]
 
-for (const [before, after, settings] of SAME)
-  test(`a policy for ${before} with ${JSON.stringify(settings)} acts as before with ${after}`, () => {
+for (const [before, after, settings, chosen] of SAME)
+  test(`a policy for ${before} with ${JSON.stringify(settings)} acts as before with ${after} and ${JSON.stringify(chosen ?? {})}`, () => {
     const { algorithm = 'ppo', memory } = settings
-    const { expected, actions, left } = tuned(taskOf(before, settings), taskOf(after, { algorithm, ...(memory && { memory }) }))
+    const { expected, actions, left } = tuned(taskOf(before, settings), taskOf(after, { algorithm, ...(memory && { memory }), ...chosen }))
     assert.ok(new Set(expected).size > 6, 'constant actions would prove nothing')
     for (const [i, action] of actions.entries()) assert.ok(Math.abs(action - expected[i]!) < 1e-5, `${action} for ${expected[i]}`)
     const added = after.split(' ').filter((name) => !before.includes(name))
@@ -139,7 +148,7 @@ test('a new sensor is normalised by the range that the rehearsal saw, and the us
   const { count, mean, m2 } = normalisersByWrapper(plan.wrappers, fitted.weights.normalisers)[at]![0]!
   assert.deepEqual([plan.network.input, mean[0], m2[0]! / count], [[12], 1_000, 300])
   assert.match(fitted.note, /barometer is new.*arm takes the weights of joints; flags is gone.*gear is gone/)
-  assert.match(tuned(taskOf('joints', { frameStack: 4 }), taskOf('camera joints')).fitted.note, /joints loses its earlier frames/)
+  assert.match(tuned(taskOf('joints', { frameStack: 4 }), taskOf('joints', { frameStack: 2 })).fitted.note, /joints loses frames/)
 })
 
 test('the same parts need no matching, and a policy whose parts are all gone still passes on its stack', () => {

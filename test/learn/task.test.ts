@@ -99,7 +99,7 @@ test('networks follow from the spaces: two layers of 64, convolutions before the
   assert.deepEqual(
     both.parts!.map(({ name, shape, layers }) => [name, shape, words(layers)]),
     [
-      ['arm', [5], []],
+      ['arm', [20], []],
       ['camera', [12, 12, 4], ['16x3/1', 128, 'norm']],
     ],
   )

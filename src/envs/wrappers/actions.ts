@@ -65,16 +65,22 @@ export function boundsWithin(space: Space, reach?: Reach): ActionBounds {
   return narrowed(actionBounds(space), reach)
 }
 
+/** Checks the option `bounds` of the wrapper `id` against the continuous actions of `space`. Throws `option`. */
+export function readBounds(id: string, bounds: unknown, space: Space): ActionBounds {
+  const isPair = (pair: unknown): boolean => Array.isArray(pair) && pair.every(Number.isFinite) && pair[0] <= pair[1]
+  if (Array.isArray(bounds) && bounds.length === actionBounds(space).length && bounds.every((pair) => pair === null || isPair(pair)))
+    return bounds
+  throw wrongOption(id, 'bounds', 'must have [low, high] or null for each continuous action')
+}
+
 /**
  * The wrapper boundAction presents an action space with the `bounds` that a policy was trained with, and clips the policy's actions to the
  * environment's current bounds.
  */
-export function boundActions(inner: VectorEnvironment, { bounds, ...others }: Options): Layer {
+export function boundActions(inner: VectorEnvironment, { bounds: given, ...others }: Options): Layer {
   refuseOptions('boundAction', others)
   const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('boundAction', inner)
-  const isPair = (pair: unknown): boolean => Array.isArray(pair) && pair.every(Number.isFinite) && pair[0] <= pair[1]
-  if (!Array.isArray(bounds) || bounds.length !== space.low.length || !bounds.every((pair) => pair === null || isPair(pair)))
-    throw wrongOption('boundAction', 'bounds', 'must have [low, high] or null for each continuous action')
+  const bounds = readBounds('boundAction', given, space)
   const width = sizeOf(space)
   const clipped = new Float32Array(inner.count * width)
   const clip = (actions: Int32Array | Float32Array): Float32Array => {

@@ -61,9 +61,13 @@ export function openVectors(space: BoxSpace): readonly Span[] {
 
 /**
  * The spans that normaliseObservations normalises: the `openVectors` of an observation with several parts, if there are any, and otherwise
- * the whole observation.
+ * the whole observation. The last actions have the policy's scale already, and do not count as a part.
  */
 export function normalisedSpans(space: BoxSpace): readonly Span[] {
+  if (space.parts?.at(-1)?.isAction) {
+    const { from } = spansOf(space).at(-1)!
+    return normalisedSpans({ ...space, shape: [from], low: space.low.subarray(0, from), parts: space.parts.slice(0, -1) })
+  }
   const [all, open] = [spansOf(space), openVectors(space)]
   if (all.length > 1 && open.length > 0) return open
   return all.some(({ rows }) => rows !== undefined) ? all : [{ kind: 'vector', from: 0, size: space.low.length, shape: space.shape }]

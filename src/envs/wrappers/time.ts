@@ -3,11 +3,12 @@ import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
-import { type Options, readOptions, requireCount } from '../options.ts'
+import { type Options, readOptions, requireCount, wrongOption } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, ObservationPart, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { spansOf } from './spans.ts'
+import { pushFrame, type StackedRun, stackedWidth } from './stacking.ts'
 
 /**
  * Truncates episodes after `steps` steps (a required option). The environment must be able to restart single rows, as all from the registry
@@ -69,24 +70,21 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
 }
 
 /**
- * Stacks the last `frames` observations (default 4) along the last axis, oldest first. As in Gymnasium, an episode begins with its first
- * observation repeated. If an observation has images as well as vectors or grids (boards that the wrapper `grid` reshaped), only the images
- * are stacked.
+ * Stacks the last observations along the last axis of each part, oldest first. As in Gymnasium, an episode begins with its first
+ * observation repeated. `framesOfParts` describes the options.
  */
 export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
-  const { frames } = readOptions('frameStack', options, { frames: 4 })
-  requireCount('frameStack', 'frames', frames)
   const { count, observationSpace } = inner
   const width = sizeOf(observationSpace)
-  const runs = stackedRuns(observationSpace, frames)
+  const runs = stackedRuns(observationSpace, options)
   const table = observationSpace.parts?.find(({ table, isSequence }, i) => (table || isSequence) && runs[i]!.frames > 1)
   if (table !== undefined) {
-    const message = `Frames of the table "${table.name}" cannot be stacked, because its rows need not stay in their places; leave ${assignedName('frameStack')} out, or add a recurrent layer (${assignment('memory', 64)}).`
+    const message = `Frames of the table "${table.name}" cannot be stacked, because its rows need not stay in their places; leave ${assignedName('frameStack')} out or name other parts in it, or add a recurrent layer (${assignment('memory', 64)}).`
     throw new GrapevineError('unsupported_space', 'local', message)
   }
-  const wide = runs.reduce((sum, run) => sum + run.cells * run.depth * run.frames, 0)
+  const wide = stackedWidth(runs)
   if (wide > OBSERVATION_NUMBERS_MAX) {
-    const message = `A stack of ${frames} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (${assignment('frameStack', 1)}).`
+    const message = `A stack of ${Math.max(...runs.map(({ frames }) => frames))} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (${assignment('frameStack', 1)}).`
     throw new GrapevineError('unsupported_space', 'local', message, { size: wide, limit: OBSERVATION_NUMBERS_MAX })
   }
   const plain = new Float32Array(count * width)
@@ -100,25 +98,8 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   let caller: VectorBuffers | null = null
   let plainOut: VectorBuffers
 
-  /** Calls `visit` with each cell's start index in the unstacked row and in the stacked row. */
-  const eachCell = (row: number, visit: (from: number, to: number, depth: number, stride: number) => void): void => {
-    let from = row * width
-    let to = row * wide
-    for (const { cells, depth, frames: shown } of runs) {
-      const stride = depth * shown
-      for (let cell = 0; cell < cells; cell++, from += depth, to += stride) visit(from, to, depth, stride)
-    }
-  }
-  const fill = (row: number): void =>
-    eachCell(row, (from, to, depth, stride) => {
-      for (let at = to; at < to + stride; at += depth) stack.set(plain.subarray(from, from + depth), at)
-    })
-  const push = (row: number, source: Float32Array): void =>
-    eachCell(row, (from, to, depth, stride) => {
-      const last = to + stride - depth
-      for (let i = to; i < last; i++) stack[i] = stack[i + depth]!
-      for (let i = 0; i < depth; i++) stack[last + i] = source[from + i]!
-    })
+  const fill = (row: number): void => pushFrame(runs, plain, row * width, stack, row * wide, true)
+  const push = (row: number, source: Float32Array): void => pushFrame(runs, source, row * width, stack, row * wide, false)
   const copyRow = (row: number, to: Float32Array): void => to.set(stack.subarray(row * wide, (row + 1) * wide), row * wide)
   const environment = overlay(
     inner,
@@ -157,20 +138,37 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   return { environment }
 }
 
-/** One part of a stacked observation: `cells` cells of `depth` values each, for which the last `frames` frames are kept. */
-export interface StackedRun {
-  readonly cells: number
-  readonly depth: number
-  readonly frames: number
+/** The names by which the option `parts` of frameStack knows the parts of `space`. */
+export function partNames({ parts = [{ name: '' }] }: { readonly parts?: readonly { readonly name: string }[] }): string[] {
+  return parts.map(({ name }) => name || 'observation')
 }
 
-/** Describes how each part of the observation is stacked, in order. */
-export function stackedRuns(space: BoxSpace, frames: number): readonly StackedRun[] {
-  const spans = spansOf(space)
-  const isImage = spans.map(({ kind }, i) => kind === 'picture' && !space.parts![i]!.isGrid)
-  return spans.map(({ size, shape }, i) => {
+/**
+ * The number of frames that frameStack keeps of each part. The option `parts` gives that number by name, and the other parts get one frame.
+ * Without `parts`, all images get `frames` frames (default 4), or all parts if there is no image; a grid is no image. The part that the
+ * wrapper lastAction has added gets `actions` frames (default 1). Throws `option`.
+ */
+export function framesOfParts(space: BoxSpace, { parts: named, ...options }: Options): number[] {
+  const { frames, actions } = readOptions('frameStack', options, { frames: 4, actions: 1 })
+  const [names, counts] = [partNames(space), new Map(Object.entries<number>(Object(named)))]
+  for (const [name, count] of [['frames', frames] as const, ['actions', actions] as const, ...counts])
+    requireCount('frameStack', name, count)
+  const unknown = [...counts.keys()].find((name) => !names.includes(name))
+  if (unknown !== undefined) throw wrongOption('frameStack', 'parts', `names "${unknown}", but the parts are ${names.join(', ')}`)
+  const isImage = (part?: ObservationPart) => part?.kind === 'picture' && !part.isGrid && !part.isCriticOnly
+  return names.map((name, i) => {
+    const part = space.parts?.[i]
+    if (part?.isAction || part?.isCriticOnly) return part.isAction ? actions : 1
+    return named !== undefined ? (counts.get(name) ?? 1) : isImage(part) || !space.parts?.some(isImage) ? frames : 1
+  })
+}
+
+/** Describes how the `options` of frameStack stack each part of the observation, in order. */
+export function stackedRuns(space: BoxSpace, options: Options): readonly StackedRun[] {
+  const frames = framesOfParts(space, options)
+  return spansOf(space).map(({ size, shape }, i) => {
     const depth = shape.at(-1) ?? 1
-    return { cells: size / depth, depth, frames: isImage[i] || !isImage.includes(true) ? frames : 1 }
+    return { cells: size / depth, depth, frames: frames[i]! }
   })
 }
 

@@ -15,6 +15,7 @@ import { markCriticOnly } from './critic-only.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { penaliseFaults } from './fault-penalty.ts'
 import { asGrid } from './grid.ts'
+import { appendLastAction } from './last-action.ts'
 import { type FaultAccount, type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
@@ -47,6 +48,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   screenOutliers,
   clipRewards,
   frameStack: stackFrames,
+  lastAction: appendLastAction,
   scalePictures,
   grid: asGrid,
   table: asTable,

@@ -1,5 +1,5 @@
 /**
- * Fits a trained policy to an observation that has gained, lost or renamed parts, such as a robot's sensors. Every input keeps its weights,
+ * Fits a trained policy to an observation that has gained, lost or renamed parts, such as a robot's sensors, or to another history. Every input keeps its weights,
  * its statistics and its stacked frames, and a new one begins with weights of zero, so the policy acts as before. The result looks as if it
  * had been trained on the new observation, and inherited.ts takes it from there.
  */
@@ -15,17 +15,22 @@ import { brightnesses } from '../../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { normalisersByWrapper, type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { Offsets, StatedSpaces } from '../../ports/files.ts'
-import type { InitialWeights } from '../../ports/tensors.ts'
+import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { hasTables } from '../networks/tables.ts'
 import type { Task } from '../task.ts'
+import { actionsIn, framesIn, mostFramesIn, suitedFrames, USUAL_FRAMES, unstackedSpace, withHistory, withStack } from './history.ts'
 import { OF_OBSERVATIONS } from './inherited.ts'
-import { type Labelled, rewired } from './inherited-layers.ts'
+import { type Labelled, type Rewired, rewired } from './inherited-layers.ts'
 import { type MatchedParts, matchedParts } from './matched-parts.ts'
+import { normalisationOf } from './normalisers.ts'
 import { needsFrames } from './shapes.ts'
-import { WRAPPERS } from './wrappers.ts'
+import { scaledLate, WRAPPERS } from './wrappers.ts'
 
 const NORMALISER = 'normaliseObservations'
+
+/** Stands for the last actions among the names of the parts. */
+const ACTIONS = 'the action history'
 
 /** The environment of the new run. */
 interface Here {
@@ -48,18 +53,15 @@ interface Fitted {
   readonly note: string
 }
 
-/**
- * Returns null if the parts are those of training, or
- * cannot be matched, as with tables and custom models.
- */
-export function withPartsOf(weights: InitialWeights, run: Pick<Task, 'environment' | 'environmentOptions' | 'survey'>): Fitted | null {
+/** Returns null if the parts and their history are those of training, or cannot be matched, as with tables and custom models. */
+export function withPartsOf(weights: InitialWeights, run: Task): Fitted | null {
   const { architecture: source, environment } = weights
   if (!source || !environment?.spaces || source.network.own !== undefined || hasTables(source.network)) return null
   const { environment: id, environmentOptions: options, survey } = run
   if (sourceOf(id).kind === 'program' || hasTrials(options)) return null
   const here = { inner: describedVector(id, options), spaces: probeSpaces(id, options).spaces, survey }
   const matched = matchedParts(environment.spaces.observation, here.spaces.observation, here.inner.observationSpace)
-  if (matched === null) return null
+  if (matched === null || (matched.isSame && run.frameStack === undefined && run.actionHistory === undefined)) return null
   const byWrapper = normalisersByWrapper(source.wrappers, weights.normalisers)
   const [known] = byWrapper[source.wrappers.findIndex(isNormaliser)] ?? []
   const before = matched.trainedSpaces
@@ -69,7 +71,12 @@ export function withPartsOf(weights: InitialWeights, run: Pick<Task, 'environmen
     })
     .find((reading) => fits(reading, source.network.input, known))
   if (before === undefined) return null
-  const after = readingHere(before, matched, here)
+  const after = withChosenHistory(
+    matched.isSame ? { ...before, offsets: here.spaces.offsets ?? [] } : readingHere(before, matched, here, run),
+    source,
+    run,
+  )
+  if (matched.isSame && String(labelled(before).labels) === String(labelled(after).labels)) return null
   const layers = rewired(source.network, weights.tensors, labelled(before), labelled(after))
   const [old, all] = [normalisedInputs(before), normalisedInputs(after)]
   const wasScaled = (id: string) => old.some(({ part }) => part === id)
@@ -82,7 +89,7 @@ export function withPartsOf(weights: InitialWeights, run: Pick<Task, 'environmen
   const architecture = { ...source, network: layers.network, wrappers: after.wrappers }
   return {
     weights: { ...weights, architecture, tensors: layers.tensors, normalisers: weights.normalisers.length > 0 ? normalisers : [] },
-    note: noteOf(matched, layers.shortened),
+    note: noteOf(matched, layers.resized),
   }
 }
 
@@ -109,9 +116,10 @@ function fits(reading: Reading, input: readonly number[], known: Moments | undef
 }
 
 /** The wrappers of training, moved to the places that their parts have here, with those that the new parts need. */
-function readingHere(before: Reading, { sources, names }: MatchedParts, { inner, spaces, survey }: Here): Reading {
+function readingHere(before: Reading, { sources, names }: MatchedParts, { inner, spaces, survey }: Here, run: Task): Reading {
   const ids = sources.map((source, at) => before.ids[source] ?? `new ${names[at]}`)
   const moved = before.wrappers.flatMap((wrapper) => {
+    if (wrapper.id === 'frameStack') return { id: wrapper.id, options: { frames: 1 } }
     if (wrapper.id !== 'grid' && wrapper.id !== 'openBounds') return wrapper
     const part = sources.indexOf(Number(wrapper.options.part ?? 0))
     return part < 0 ? [] : { ...wrapper, options: { ...wrapper.options, part } }
@@ -129,12 +137,23 @@ function readingHere(before: Reading, { sources, names }: MatchedParts, { inner,
   const needs: Readonly<Record<string, boolean>> = {
     scalePictures: brightnesses(space).length > 0 && (has('scalePictures') || !hadImages),
     [NORMALISER]: normalised.length > 0 || (has(NORMALISER) && has('grid')),
-    frameStack: has('frameStack') || (!hadImages && needsFrames(space, survey?.contents ?? [])),
   }
   const addedAs = (id: string) => (needs[id] && !has(id) ? WRAPPERS.filter((wrapper) => wrapper.id === id) : [])
   const kept = moved.filter(({ id }) => needs[id] ?? true)
-  const wrappers = [...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept, ...addedAs('frameStack')]
-  return { inner, wrappers, ids, offsets: spaces.offsets ?? [] }
+  const unstacked = [...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept]
+  // A part keeps its frames. A new one gets as many as the others have, or those of a first camera.
+  const [trained, most] = [framesIn(before.wrappers, unstackedSpace(before.wrappers, before.inner)), mostFramesIn(before.wrappers)]
+  const seen = unstackedSpace(unstacked, inner)
+  const ofNew = suitedFrames(seen, most === 1 && !hadImages && needsFrames(seen, survey?.contents ?? []) ? USUAL_FRAMES : most, run, true)
+  const frames = sources.map((source, at) => trained[source] ?? ofNew[at]!)
+  return { inner, wrappers: withStack(unstacked, inner, frames, actionsIn(before.wrappers)), ids, offsets: spaces.offsets ?? [] }
+}
+
+/** Gives `reading` the history that the user chose for the run, with the wrappers in the order that the run will have. */
+function withChosenHistory(reading: Reading, source: Architecture, run: Task): Reading {
+  const wrappers = withHistory(reading.wrappers, { ...run, source: { ...source, wrappers: reading.wrappers } }, reading.inner)
+  const isLate = normalisationOf(run.algorithm, run.hyperparameters) === 'deferred'
+  return { ...reading, wrappers: isLate ? scaledLate(wrappers) : wrappers }
 }
 
 interface Input {
@@ -149,18 +168,20 @@ interface Input {
 function inputsOf({ inner, ids }: Reading, space: BoxSpace): Input[] {
   const raw = spansOf(inner.observationSpace)
   return spansOf(space).flatMap(({ size, shape }, i) => {
-    const [frames, stacked] = [size / raw[i]!.size, shape.at(-1)!]
+    // The last actions are no part of the environment's observation.
+    const [id, { from, size: single }] = [ids[i] ?? ACTIONS, raw[i] ?? { from: -size, size: size / (space.parts![i]!.frames ?? 1) }]
+    const [frames, stacked] = [size / single, shape.at(-1)!]
     const depth = stacked / frames
     return Array.from({ length: size }, (_, at) => {
       const [index, age] = [Math.floor(at / stacked) * depth + (at % depth), frames - 1 - Math.floor((at % stacked) / depth)]
-      return { part: ids[i]!, label: `${ids[i]} ${index} ${age}`, element: raw[i]!.from + index }
+      return { part: id, label: `${id} ${index} ${age}`, element: from + index }
     })
   })
 }
 
 function labelled(reading: Reading): Labelled {
   const space = spaceAfter(reading)
-  return { space, ids: reading.ids, labels: inputsOf(reading, space).map(({ label }) => label) }
+  return { space, ids: [...reading.ids, ACTIONS], labels: inputsOf(reading, space).map(({ label }) => label) }
 }
 
 /** The inputs of which the observation normaliser keeps statistics, in its order, with what is subtracted from each beforehand. */
@@ -182,7 +203,8 @@ function movedMoments(known: Moments, old: ReturnType<typeof normalisedInputs>, 
   const seen = new Map(survey?.ranges?.map(([element, ...range]) => [element, range]))
   const { mean, m2 } = noMoments(all.length)
   for (const [i, { label, element, offset }] of all.entries()) {
-    const at = places.get(label)
+    // An added frame takes the statistics of the newest one.
+    const at = places.get(label) ?? places.get(label.replace(/\d+$/, '0'))
     const declared = [inner.observationSpace.low[element]!, inner.observationSpace.high[element]!] as const
     const [low, high] = seen.get(element) ?? (declared[1] - declared[0] < UNBOUNDED ? declared : [-1, 1])
     mean[i] = at === undefined ? (low + high) / 2 : known.mean[at]! + old[at]!.offset - offset
@@ -191,7 +213,7 @@ function movedMoments(known: Moments, old: ReturnType<typeof normalisedInputs>, 
   return { count: known.count, mean, m2 }
 }
 
-function noteOf({ names, trainedNames, sources }: MatchedParts, shortened: readonly string[]): string {
+function noteOf({ names, trainedNames, sources }: MatchedParts, resized: Rewired['resized']): string {
   const clauses = [
     ...names.flatMap((name, at) => {
       const before = trainedNames[sources[at]!]
@@ -202,7 +224,9 @@ function noteOf({ names, trainedNames, sources }: MatchedParts, shortened: reado
           : `${name} takes the weights of ${before}`
     }),
     ...trainedNames.flatMap((name, at) => (sources.includes(at) ? [] : `${name} is gone, so the policy may act differently`)),
-    ...shortened.map((name) => `${name} loses its earlier frames, because beside an image only images are stacked`),
+    ...resized.map(({ id, hasGrown }) =>
+      hasGrown ? `${id} gains frames, which begin with weights of zero` : `${id} loses frames, so the policy may act differently`,
+    ),
   ]
   return `The parts of the observation are matched by name: ${clauses.join('; ') || 'only their order has changed'}.`
 }

@@ -24,8 +24,8 @@ type Tensors = InitialWeights['tensors']
 export interface Rewired {
   readonly network: NetworkSpec
   readonly tensors: Tensors
-  /** The parts that are still there, and have fewer frames. */
-  readonly shortened: readonly string[]
+  /** The parts whose number of frames has changed. */
+  readonly resized: readonly { readonly id: string; readonly hasGrown: boolean }[]
 }
 
 /** Null if the network cannot read `after`, as when only an image is left of several parts. */
@@ -41,9 +41,9 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
     const chains = [...now.images].map(([id, layers]) => [old.images.get(id) ?? [], layers] as const)
     for (const [earlier, layers] of [...chains, [old.rest, now.rest] as const]) {
       const trained = slicesOf(earlier)
-      for (const [i, { name }] of slicesOf(layers).entries()) {
+      for (const [i, { name, shape }] of slicesOf(layers).entries()) {
         if (trained[i] === undefined) delete moved[name]
-        else moved[name] = tensors[trained[i].name]!
+        else moved[name] = withChannels(tensors[trained[i].name]!, shape)
       }
     }
     const rows = new Map(old.features.map((label, row) => [label, row]))
@@ -56,7 +56,17 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
     }
   }
   const sizeOf = ({ space, ids }: Labelled, id: string) => spansOf(space)[ids.indexOf(id)]?.size ?? 0
-  return { network, tensors: moved, shortened: after.ids.filter((id) => sizeOf(after, id) < sizeOf(before, id)) }
+  const changed = after.ids.filter((id) => before.ids.includes(id) && sizeOf(after, id) !== sizeOf(before, id))
+  return { network, tensors: moved, resized: changed.map((id) => ({ id, hasGrown: sizeOf(after, id) > sizeOf(before, id) })) }
+}
+
+/** Fits the kernel [height, width, channels, filters] of a first convolution to a stack of another length. The newest frame comes last. */
+function withChannels(kernel: Tensors[string], shape: readonly number[]): Tensors[string] {
+  if (shape.length !== 4 || kernel === undefined) return kernel
+  const [before, after] = [kernel.shape[2]! * shape[3]!, shape[2]! * shape[3]!]
+  const [kept, data] = [Math.min(before, after), new Float32Array(product(shape))]
+  for (let end = 1; end * after <= data.length; end++) data.set(kernel.data.subarray(end * before - kept, end * before), end * after - kept)
+  return { shape, data }
 }
 
 /** The part of the observation that begins at `offset`. */
@@ -88,6 +98,7 @@ function withInput(source: NetworkSpec, before: Labelled, after: Labelled): Netw
   const seeing = imageLayersIn(source.torso, source)
   const torso = source.torso.slice(seeing)
   const { input, parts: planned } = networkInput(after.space, torso)
+  if (input.length === 3 && String(source.input.slice(0, 2)) === String(input.slice(0, 2)) && seeing > 0) return withImage(source, input)
   if (input.length !== 1 || source.torso.slice(0, convolutionsIn(source.torso)).some(({ kind }) => kind !== 'conv')) return null
   const trained = new Map(withIds(sourceParts ?? [{ name: '', shape: source.input, layers: source.torso.slice(0, seeing) }], before))
   const parts =
@@ -103,6 +114,13 @@ function withInput(source: NetworkSpec, before: Labelled, after: Labelled): Netw
   const ofActor = parts ?? [{ name: 'observation', shape: input, layers: [] }]
   const observed = sharesEncoder(source) ? sharingCameras(ofActor, after.space) : ofActor
   return { ...network, critics: { ...critics, input: [input[0]! + product(action.shape)], parts: [...observed, action] } }
+}
+
+/** The network for a single image that has another number of frames. */
+function withImage({ critics, ...source }: NetworkSpec, input: readonly number[]): NetworkSpec {
+  if (critics === undefined) return { ...source, input }
+  const parts = critics.parts.with(0, { ...critics.parts[0]!, shape: input })
+  return { ...source, input, critics: { ...critics, parts, input: [parts.reduce((sum, { shape }) => sum + product(shape), 0)] } }
 }
 
 function withIds(parts: readonly PartSpec[], input: Labelled): [id: string | undefined, part: PartSpec][] {

@@ -12,6 +12,7 @@ import { spacesFault } from '../networks/fit.ts'
 import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
+import { mostFramesIn, OF_ACTIONS } from './history.ts'
 
 export const OF_OBSERVATIONS = [
   'criticOnly',
@@ -21,9 +22,9 @@ export const OF_OBSERVATIONS = [
   'grid',
   'scalePictures',
   'normaliseObservations',
+  'lastAction',
   'frameStack',
 ]
-const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**
  * Returns the wrappers `usual`, with their observation and action wrappers replaced by the source policy's, if those give the shapes that
@@ -62,8 +63,9 @@ export function inheritedWrappers(
 
 /** A policy that needed earlier frames of its readings still needs them when their number has changed. */
 function withStackOf({ network, wrappers }: Architecture, usual: readonly WrapperUse[]): readonly WrapperUse[] {
-  const isStack = ({ id }: WrapperUse) => id === 'frameStack'
-  return isConvolutional(network) || usual.some(isStack) ? usual : [...usual, ...wrappers.filter(isStack)]
+  const frames = mostFramesIn(wrappers)
+  const isNeeded = frames > 1 && !isConvolutional(network) && !usual.some(({ id }) => id === 'frameStack')
+  return isNeeded ? [...usual, { id: 'frameStack', options: { frames } }] : usual
 }
 
 interface ChosenLayers {

@@ -31,12 +31,14 @@ export interface MatchedParts {
   readonly trainedNames: readonly string[]
   /** For each part here, its index in training, or -1 if it is new. */
   readonly sources: readonly number[]
+  /** Whether these are the parts of training, in their order. */
+  readonly isSame: boolean
   /** The spaces that training may have had. They differ in the bounds of removed parts. */
   readonly trainedSpaces: readonly BoxSpace[]
 }
 
 /**
- * `space` is the flat observation whose parts `stated` lists. Returns null if the parts are those of training, if none is, or if there are
+ * `space` is the flat observation whose parts `stated` lists. Returns null if no part is one of training, or if there are
  * Sequences or agents with different spaces. A part that takes the place of the only removed one, in the same space, counts as renamed.
  */
 export function matchedParts(trained: readonly SpacePart[], stated: readonly SpacePart[], space: BoxSpace): MatchedParts | null {
@@ -50,11 +52,20 @@ export function matchedParts(trained: readonly SpacePart[], stated: readonly Spa
     if (sources[at] === -1 && gone.length === 1 && added.length === 1) sources[at] = gone[0]!
   }
   const isSame = there.length === here.length && sources.every((source, at) => source === at)
-  if (isSame || sources.every((source) => source === -1)) return null
-  const choices = there.map(([name, text], i) => (sources.includes(i) ? [own[sources.indexOf(i)]!] : removedPart(name, text)))
+  if (sources.every((source) => source === -1)) return null
+  const choices = there.map(([name, text], i) => {
+    const kept = own[sources.indexOf(i)]
+    return kept ? [{ ...kept, part: { ...kept.part, name } }] : removedPart(name, text)
+  })
   if (choices.filter(({ length }) => length > 1).length > MOST_REMOVED_PARTS) return null
   const combined = choices.reduce<BoundedPart[][]>((lists, each) => lists.flatMap((list) => each.map((part) => [...list, part])), [[]])
-  return { names: here.map(([name]) => name), trainedNames: there.map(([name]) => name), sources, trainedSpaces: combined.map(spaceOf) }
+  return {
+    names: here.map(([name]) => name),
+    trainedNames: there.map(([name]) => name),
+    sources,
+    isSame,
+    trainedSpaces: combined.map(spaceOf),
+  }
 }
 
 function readParts(parts: readonly SpacePart[]): SpacePart[] {

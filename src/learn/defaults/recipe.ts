@@ -241,7 +241,7 @@ function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, 
  * observation has other parts too, the plan is unchanged.
  */
 function layers(plan: NetworkPlan, { observationSpace: space }: Situation): NetworkPlan {
-  return hasPicture(space) && (space.parts?.length ?? 1) === 1 ? { ...plan, head: [] } : plan
+  return hasPicture(space) && (space.parts?.filter(({ isAction }) => !isAction).length ?? 1) === 1 ? { ...plan, head: [] } : plan
 }
 
 function rounded(value: number): number {

@@ -8,7 +8,8 @@ import { GrapevineError } from '../../util/errors.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables } from '../networks/tables.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
-import type { Survey } from '../task.ts'
+import type { Survey, TaskChoices } from '../task.ts'
+import { stacksRows } from './history.ts'
 import { type ObservationLayout, type Tables, tablesIn } from './shapes.ts'
 
 /** The fields of a task (../task.ts) that these decisions read. */
@@ -18,7 +19,7 @@ interface Choices {
   readonly source?: { readonly wrappers: readonly WrapperUse[] }
   readonly preset?: string
   readonly network?: NetworkSpec
-  readonly frameStack?: number
+  readonly frameStack?: TaskChoices['frameStack']
   readonly convolves?: boolean
   readonly convolutions?: unknown
   readonly hasOwnModel?: true
@@ -41,7 +42,7 @@ export function readsTables({ observationLayout = 'table', hasOwnModel, lacksTab
 export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: boolean): Tables {
   const { observationLayout, network, frameStack = 1 } = task
   const isAsked = observationLayout === 'table' || (network !== undefined && hasTables(network))
-  const isStacked = frameStack > 1 && !inner.observationSpace.parts?.some(({ kind }) => kind === 'picture')
+  const isStacked = stacksRows(inner.observationSpace, frameStack)
   const isGiven = isStacked || [task.convolves, task.convolutions, network].some((choice) => choice !== undefined)
   const isFree = !isTuned && task.preset !== CLASSIC_PRESET && !isGiven && inner.movers === undefined
   if (!readsTables(task) || !(isAsked || isFree)) return { tables: [], views: [] }

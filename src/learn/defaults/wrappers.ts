@@ -18,7 +18,7 @@ import { hasPicture, isConvolutional } from '../networks/pictures.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
 import type { Task } from '../task.ts'
 import { entryWrappers } from './entry.ts'
-import { withHistory } from './history.ts'
+import { USUAL_FRAMES, withHistory } from './history.ts'
 import { inheritedWrappers } from './inherited.ts'
 import { withActionRanges } from './inherited-units.ts'
 import { hasNarrowBounds, normalisationOf, SCREEN_OUTLIERS, withNormalisers, withValueNormaliser } from './normalisers.ts'
@@ -59,7 +59,7 @@ export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inn
 
   const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
   const outer = (task.wrappers ?? inherited ?? usual).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
-  const framed = withHistory(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task)
+  const framed = withHistory(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task, inner)
   requireJoinable(framed, tabled.observationSpace)
   return normalisation === 'deferred' ? scaledLate(framed) : framed
 }
@@ -110,7 +110,7 @@ function withRewardWrappers(wrappers: readonly WrapperUse[], task: Task, preset:
 export const WRAPPERS: readonly WrapperUse[] = [
   { id: 'scalePictures', options: {} },
   { id: 'normaliseObservations', options: { epsilon: 1e-14 } },
-  { id: 'frameStack', options: { frames: 4 } },
+  { id: 'frameStack', options: { frames: USUAL_FRAMES } },
   { id: 'rescaleAction', options: {} },
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
@@ -145,7 +145,7 @@ function layoutWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const reaching = needed.map((wrapper) => (reach && wrapper.id === 'rescaleAction' ? { ...wrapper, options: { reach } } : wrapper))
   const wrappers = [...grids.scaled, ...reaching, ...grids.normalised]
   if (network === undefined) return wrappers
-  const { shape } = wrapVector(inner, withHistory(wrappers, task)).observationSpace
+  const { shape } = wrapVector(inner, withHistory(wrappers, task, inner)).observationSpace
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
 }
 
@@ -153,7 +153,7 @@ function layoutWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
  * Moves observation normalisers to the outermost position, so that a replay buffer can store raw observations and normalise them when they
  * are drawn.
  */
-function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
+export function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
   const isNormaliser = ({ id }: WrapperUse) => id === 'normaliseObservations'
   return [...wrappers.filter((wrapper) => !isNormaliser(wrapper)), ...wrappers.filter(isNormaliser)]
 }

@@ -40,7 +40,8 @@ export function wrapEpisodes(
   const used = wrappers.filter(({ id }) => !LEFT_OUT.includes(id))
   const wrapped = wrapFor(network.input, playback, used)
   if (wrapped.scaling !== null) wrapped.scaling.deferred = deferred
-  const [out, unread] = [allocateBuffers(wrapped), allocateActions(actionSpace, 1)]
+  const [out, action] = [allocateBuffers(wrapped), allocateActions(actionSpace, 1)]
+  const forWrappers = rescaling(actionSpace, wrapped.actionSpace)
   const rescale = rescaling(actionSpace, network.critics === undefined ? wrapped.actionSpace : null)
   const play = (episode: Demonstration): Demonstration => {
     const rewards = new Float32Array(episode.rewards.length)
@@ -49,7 +50,8 @@ export function wrapEpisodes(
     wrapped.reset(null, out.observations)
     observations.set(out.observations)
     for (at = 0; at < rewards.length; at++) {
-      wrapped.step(unread, out)
+      action.set(episode.actions.subarray(at * action.length, (at + 1) * action.length).map(forWrappers))
+      wrapped.step(action, out)
       observations.set(out.observations, (at + 1) * out.observations.length)
       rewards[at] = out.rewards[0]!
     }

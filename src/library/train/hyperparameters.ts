@@ -4,6 +4,8 @@ type Value = number | boolean | string | null | object
 
 /** The hyperparameters of all algorithms, by Grapevine's, Stable-Baselines3's and CleanRL's names in camel case (docs/hyperparameters.md). */
 export interface Hyperparameters {
+  /** The number of its last actions that the policy sees, for an environment whose actions take effect late. */
+  readonly actionHistory?: number
   readonly actionNoise?: Value
   /** The activation function. */
   readonly activation?: 'tanh' | 'relu' | 'silu'
@@ -79,8 +81,8 @@ export interface Hyperparameters {
   readonly finalLearningRate?: number
   /** Scales the initial weights and learning rate of a table's flat copy. */
   readonly flatCopyScale?: number
-  /** The number of observations that the policy sees at once. */
-  readonly frameStack?: number
+  /** The number of observations that the policy sees at once, or that number for some parts, such as { camera: 4, joints: 8 }. */
+  readonly frameStack?: number | string | readonly string[] | Readonly<Record<string, number>>
   /** Lambda of generalised advantage estimation; 1: n-step returns. */
   readonly gaeLambda?: number
   /** Discount factor. */

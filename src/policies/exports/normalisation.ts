@@ -1,7 +1,9 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { flatOffsets } from '../../envs/fit/offsets.ts'
+import { actionRowSize } from '../../envs/wrappers/action-row.ts'
 import { interleave, type Planes } from '../../envs/wrappers/planes.ts'
-import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
+import type { StackedRun } from '../../envs/wrappers/stacking.ts'
+import { stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { observedWidth, scalesOf, stagesOf } from '../observing.ts'
@@ -21,9 +23,13 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
   let found: InputNormalisation[] = []
   for (const stage of facts.observe) {
-    if (stage.kind === 'stack' || stage.kind === 'transpose' || stage.kind === 'append') {
-      const each = (values: readonly number[]) => rearranged(values, stage)
-      found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
+    if (stage.kind === 'stack' || stage.kind === 'transpose' || stage.kind === 'append' || stage.kind === 'lastAction') {
+      const each = (values: readonly number[], ofAction = 0) => rearranged(values, stage, ofAction)
+      found = found.map(({ mean, scale, clip }) => ({
+        mean: each(mean),
+        scale: each(scale, 1),
+        clip: each(clip, Number.POSITIVE_INFINITY),
+      }))
       width = each(new Array<number>(width).fill(0)).length
     } else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
   }
@@ -35,11 +41,15 @@ export function inputOffsets(facts: PolicyFacts): { readonly input: readonly num
   const { offsets, sequences = [], observe } = facts
   if (offsets === undefined) return null
   const flat = [...flatOffsets(offsets, sequences, observedWidth(facts))]
-  return { input: observe.reduce(rearranged, flat), rows: sequences.map(({ from, columns }) => flat.slice(from, from + columns)) }
+  return {
+    input: observe.reduce<readonly number[]>((values, stage) => rearranged(values, stage, 0), flat),
+    rows: sequences.map(({ from, columns }) => flat.slice(from, from + columns)),
+  }
 }
 
-/** Moves one constant for each input value to where `stage` moves that value. */
-function rearranged(values: readonly number[], stage: ObservationStage): readonly number[] {
+/** Moves one constant for each input value to where `stage` moves that value. The values of the last action get `ofAction`. */
+function rearranged(values: readonly number[], stage: ObservationStage, ofAction: number): readonly number[] {
+  if (stage.kind === 'lastAction') return values.concat(new Array<number>(actionRowSize(stage)).fill(ofAction))
   if (stage.kind === 'append') return values.concat(values.slice(stage.from, stage.from + stage.size))
   if (stage.kind === 'stack') return repeated(values, stage)
   return stage.kind === 'transpose' ? transposed(values, stage) : values

@@ -2,7 +2,7 @@
  * Lays out one step's observation like the network's input, for a model with named inputs (onnx-named.ts). What the policy keeps from
  * earlier steps becomes a state of the model. Element 0 of each state is 1 once an episode has begun, so a state of zeros begins one.
  */
-import type { StackedRun } from '../../envs/wrappers/time.ts'
+import type { StackedRun } from '../../envs/wrappers/stacking.ts'
 import type { PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { choicesIn } from '../observing.ts'
 import { inputSequences, placedRuns, stageWidths } from './normalisation.ts'

@@ -4,7 +4,7 @@ A trained policy of Grapevine in NumPy, used as a model of Stable-Baselines3:
     policy = grapevine.load_policy("policy.safetensors")       # what `grapevine export` wrote
     action, state = policy.predict(observation, deterministic=True)
 
-Observations are what the environment gives; normalising, scaling and stacking are done here as in training. Stacked frames, and what a memory holds, are the
+Observations are what the environment gives; normalising, scaling and stacking are done here as in training. Stacked frames, the last actions and what a memory holds are the
 second value that `predict` returns, and `stable_baselines3.common.evaluation.evaluate_policy` passes them on; else it is None.
 """
 
@@ -26,6 +26,7 @@ from ._constants import ConstantWatch, scales_of
 from ._fit import fitted
 from ._inputs import is_plain, without_tables
 from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
+from ._last_action import LastAction
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._offsets import dtype_of, less_offsets
@@ -130,7 +131,7 @@ class Policy:
         self._stages = [_STAGES[stage["kind"]](stage) for stage in facts["observe"]]
         self._trial_episodes = int(facts.get("trialEpisodes", 0))
         self._network = Network(facts["network"], facts.get("graph"), tensors)
-        self._has_state = self._network.memory > 0 or self._trial_episodes > 0 or any(isinstance(stage, _Stack) for stage in self._stages)
+        self._has_state = self._network.memory > 0 or self._trial_episodes > 0 or any(isinstance(stage, (_Stack, LastAction)) for stage in self._stages)
         self._moves = [_with_arrays(stage) for stage in facts["action"].get("stages", ())]
         self._random = np.random.default_rng(seed)
         self._roles = roles_by_agent(facts)
@@ -186,6 +187,9 @@ class Policy:
         """
         outputs, allowed, single, role, spaces, trial, frames = self._see(observation, state, episode_start, action_masks, reward, agent)
         actions = self._act(outputs, deterministic, allowed)
+        for at, stage in enumerate(stage for stage in self._stages if isinstance(stage, (_Stack, LastAction))):
+            if isinstance(stage, LastAction):
+                frames[at] = stage.after(actions)
         if trial is not None:
             frames.append(trial.after(actions))
         self._states[agent] = tuple(frames) or None
@@ -290,7 +294,10 @@ class Policy:
         """The outputs of some `rows` by name, and the parts of their next state by number."""
         x, beyond, frames = x[rows], [each[rows] for each in beyond], {}
         for stage in self._stages:
-            if isinstance(stage, _Stack):
+            if isinstance(stage, LastAction):
+                frames[len(frames)] = last = stage.seen(None if state is None else state[len(frames)][rows], fresh[rows])
+                x = np.concatenate([x, last], axis=1)
+            elif isinstance(stage, _Stack):
                 x = frames[len(frames)] = stage(x, None if state is None else state[len(frames)][rows], fresh[rows])
             else:
                 x = stage(x, beyond) if isinstance(stage, NormaliseRows) else stage(x)
@@ -529,7 +536,7 @@ class _Stack:
         return np.concatenate(stacked, axis=1)
 
 
-_STAGES: Mapping[str, Any] = {"append": _append, "normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
+_STAGES: Mapping[str, Any] = {"append": _append, "lastAction": LastAction, "normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
 
 
 def _bad(problem: str) -> BadPolicy:
