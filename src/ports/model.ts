@@ -21,7 +21,8 @@ export type LayerSpec =
       readonly stride: number
       readonly activation: Activation
     }
-  | { readonly kind: 'layerNorm' }
+  /** `gain` is the initial value of its gains. Default 1. */
+  | { readonly kind: 'layerNorm'; readonly gain?: number }
 
 /**
  * Maps the rows of a table (an observation part of shape [rows, columns]) to elements of a flat vector, such as a head's outputs. Each row

@@ -178,7 +178,7 @@ const otherLayers = [
     stride: count,
     activation,
   }),
-  z.strictObject({ kind: z.literal('layerNorm') }),
+  z.strictObject({ kind: z.literal('layerNorm'), gain: z.exactOptional(z.number()) }),
 ] as const
 const layer = z.discriminatedUnion('kind', [z.strictObject(dense), ...otherLayers])
 const criticLayer = z.discriminatedUnion('kind', [

@@ -42,6 +42,7 @@ export interface NormLayer {
   readonly name: string
   readonly groups: number
   readonly width: number
+  readonly initialGain: number
   readonly gain: Slice
   readonly bias: Slice
 }
@@ -95,7 +96,8 @@ export function resolve(specs: readonly LayerSpec[], input: readonly number[], p
     } else {
       const width = shape.at(-1)!
       const gain = slices.add(`${name}/gain`, [width])
-      layers.push({ kind: 'layerNorm', name, groups: product(shape) / width, width, gain, bias: slices.add(`${name}/bias`, [width]) })
+      const bias = slices.add(`${name}/bias`, [width])
+      layers.push({ kind: 'layerNorm', name, groups: product(shape) / width, width, initialGain: spec.gain ?? 1, gain, bias })
     }
     bearable(product(shape), name)
   }

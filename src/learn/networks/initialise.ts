@@ -4,8 +4,8 @@
  *
  * In the orthogonal scheme [Saxe et al. 2013, arXiv 1312.6120], kernels have gain sqrt(2) before tanh, ReLU and SiLU, 1 in a linear hidden
  * layer, and the head's own gain in its output layer; biases are 0. In the uniform scheme, kernels and biases lie within +-1 /
- * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and parameter vectors outside any layer, such as
- * `logStd`, start at their `initial` value. The biases that a table has for each row position start at 0.
+ * sqrt(inputs), as in PyTorch's Linear and Conv2d. Gains are 1 unless the spec gives another. Parameter vectors outside any layer,
+ * such as `logStd`, start at their `initial` value. The biases that a table has for each row position start at 0.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'
@@ -23,7 +23,7 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
   const whole = layout(spec)
   const parameters = new Float32Array(whole.parameterCount)
   const fill = (layer: Layer, outputGain: number | null) => {
-    if (layer.kind !== 'conv' && layer.gain !== undefined) view(parameters, layer.gain).fill(1)
+    if (layer.kind !== 'conv' && layer.gain !== undefined) view(parameters, layer.gain).fill(layer.kind === 'layerNorm' ? layer.initialGain : 1)
     if (layer.kind === 'layerNorm') return
     const random = seededRandom(seed, 'weights', layer.kernel.name)
     const columns = layer.bias.length

@@ -6,6 +6,7 @@ import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import { spansOf } from '../../envs/wrappers/spans.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
+import { sumOf } from '../../util/numbers.ts'
 import { product } from '../../util/shapes.ts'
 import { FLAT_LAYER, isTable, ROW_UNITS } from './tables.ts'
 
@@ -55,6 +56,16 @@ export function pictureLayers([height = 1, width = 1]: readonly number[]): reado
 function coveringSide(length: number, { kernel, stride }: Conv): number {
   const leftOver = (length - kernel) % stride
   return kernel + (leftOver > stride / 2 ? leftOver - stride : leftOver)
+}
+
+/**
+ * A camera's `layers` in an observation of these `parts`. Its features start with the same total variance as the normalised readings
+ * beside it, and the gains that set it are learned. At full size, 128 features hide a few readings from the next layer.
+ */
+function balanced(layers: readonly LayerSpec[], parts: readonly ObservationPart[]): readonly LayerSpec[] {
+  const readings = sumOf(parts.map(({ kind, shape }) => (kind === 'picture' ? 0 : product(shape))))
+  if (layers.at(-1) !== SUMMARY.at(-1) || readings === 0 || readings >= PICTURE_UNITS) return layers
+  return layers.with(-1, { kind: 'layerNorm', gain: Number(Math.sqrt(readings / PICTURE_UNITS).toPrecision(2)) })
 }
 
 /** MinAtar's network. A larger grid gets a second convolution, if there is one whose stride leaves out no row or column. */
@@ -122,7 +133,7 @@ export function networkInput(
     // Use the environment's name for the part if it is valid and unique in a network.
     const fits = /^[A-Za-z][A-Za-z0-9_.-]{0,50}$/.test(part.name) && !joined.some(({ name }) => name === part.name)
     const name = fits ? part.name : `part${i + 1}`
-    if (isPicture(part)) joined.push({ name, shape: part.shape, layers: layersOf(part) })
+    if (isPicture(part)) joined.push({ name, shape: part.shape, layers: isCamera(part) ? balanced(layersOf(part), parts) : layersOf(part) })
     else if (isTable(part))
       joined.push({ name, shape: part.axes!, layers: [], table: { units: ROW_UNITS, ...(part.isSequence && { isSequence: true }) } })
     else if (part.isCopy) joined.push({ name, shape: [size], layers: [FLAT_LAYER] })
