@@ -86,6 +86,11 @@ describe('one sentence for each wrong value', () => {
     ['completion', 'completion needs <shell>: bash, zsh, fish; see grapevine completion --help.'],
     ['eval . --episodes 0', '--episodes must be a whole number from 1 to 1000000, not "0".'],
     ['export . --format pkl --out x', '--format must be safetensors, onnx, tfjs, not "pkl".'],
+    ['export . --inputs parts --out x.onnx', 'The option "inputs" must be flat or named, not "parts".'],
+    [
+      'export . --inputs named --out x',
+      'Only an ONNX model has named inputs; write to a file that ends in .onnx, or leave out the option "inputs".',
+    ],
     ['peers --for 1h', '--for and --why belong to --ban PEER.'],
     ['simulate --nodes 0', '--nodes must be a whole number from 1 to 4096, not "0".'],
     ['simulate --rounds 1.5', '--rounds must be a whole number from 1 to 1000000, not "1.5".'],
