@@ -82,9 +82,9 @@ export async function exportPolicy(
 
 /** A flat input that is stacked in another way has the right size, so the model would run and act wrongly. */
 function stackingNote({ observe }: PolicyFacts, inLibrary = false): string | null {
-  if (!observe.some(({ kind }) => kind === 'stack')) return null
+  if (!observe.some(({ kind }) => kind === 'stack' || kind === 'lastAction')) return null
   const option = inLibrary ? "{ inputs: 'named' }" : flag('inputs', 'named')
-  return `This policy stacks frames, and its flat ONNX input needs each part of the observation stacked separately, as the model's metadata says. With ${option}, the model takes each part as the environment gives it, and keeps the frames itself.`
+  return `This policy sees earlier steps, and its flat ONNX input needs each part stacked separately, as the model's metadata says. With ${option}, the model takes each part as the environment gives it, and keeps its history itself.`
 }
 
 /** What the user of a format that is run without Grapevine must know about its outputs. */

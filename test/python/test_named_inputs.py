@@ -64,10 +64,15 @@ def named_input(described: dict[str, Any], observation: Any) -> Any:
     return np.array(rows, described["dtype"]).reshape(1, len(rows), *described["shape"][1:])
 
 
-def flat_input(described: dict[str, Any], space: Any, episode: list[Any]) -> Any:
+def flat_input(described: dict[str, Any], space: Any, episode: list[Any], actions: list[Any]) -> Any:
     """The input `observation` at the last step of `episode`, as docs/onnx.md builds it."""
     row = []
     for part in described["parts"]:
+        if "action" in part:
+            low, high = np.transpose(part["action"]["bounds"])
+            scaled = [0 * low] * part["frames"] + [(2 * action - low - high) / (high - low) for action in actions]
+            row.append(np.ravel(scaled[-part["frames"] :]))
+            continue
         last = ([episode[0]] * part["frames"] + episode)[-part["frames"] :]
         frames = [np.reshape(spaces.flatten(at(space, part["key"]), at(seen, part["key"])), part["shape"]) for seen in last]
         row.append(np.concatenate(frames, part["axis"]).transpose(part.get("transpose") or range(len(part["shape"]))).ravel())
@@ -117,11 +122,12 @@ class NamedInputs(unittest.TestCase):
         self.assertIn('With inputs="named", the model', logs.output[0])
         model, about = opened(self.folder / "flat.onnx")
         self.policy.reset()
-        episode = [self.env.reset(seed=5)[0]]
+        episode, actions = [self.env.reset(seed=5)[0]], []
         for _ in range(STEPS):
-            (mean,) = model.run(["mean"], {"observation": flat_input(about["inputs"][0], self.env.observation_space, episode)})
+            (mean,) = model.run(["mean"], {"observation": flat_input(about["inputs"][0], self.env.observation_space, episode, actions)})
             np.testing.assert_allclose(mean[0], self.policy.mean_and_std(episode[-1])[0], rtol=1e-4, atol=1e-6)
-            episode.append(self.env.step(self.policy.predict(episode[-1], deterministic=True)[0])[0])
+            actions.append(self.policy.predict(episode[-1], deterministic=True)[0])
+            episode.append(self.env.step(actions[-1])[0])
 
     def test_cameras_beside_readings(self) -> None:
         cameras = {
@@ -132,10 +138,12 @@ class NamedInputs(unittest.TestCase):
         }
         arm = spaces.Tuple([spaces.Box(-50, 200, (3,)), spaces.Discrete(3, start=-1)])
         observations = spaces.Dict(cameras=spaces.Dict(cameras), arm=arm, position=spaces.Box(-np.inf, np.inf, (2,), np.float64))
-        about = self.played(observations, spaces.Box(-1, 1, (1,)), frame_stack=3, env_kwargs={"token": "hunter2"})
+        about = self.played(observations, spaces.Box(-1, 1, (1,)), frame_stack=3, action_history=2, env_kwargs={"token": "hunter2"})
         self.assertIn("offsets", self.policy.facts)
         self.assertIn({"name": "cameras.depth", "dtype": "uint16", "shape": [10, 12], "key": ["cameras", "depth"]}, about["inputs"])
-        self.assertEqual([(each["name"], each["next"]) for each in about["state"]], [("history", "next_history")])
+        self.assertEqual(
+            [(each["name"], each["next"]) for each in about["state"]], [("history", "next_history"), ("last_action", "next_last_action")]
+        )
         self.check_flat()
         for name in ("named.onnx", "flat.onnx"):
             self.assertNotRegex((self.folder / name).read_bytes(), b"hunter2|token")

@@ -96,7 +96,7 @@ function rowsOfLeaves(graph: Graph, whole: StoredSpace, { indices, numbers }: Fl
   return leavesIn(whole).map(({ space }) => {
     const [{ declared, isInteger }, count] = [restoredActions(space), numberCount(space)]
     const start = 'start' in declared ? Array.from([declared.start].flat(), Number) : [0]
-    if (isInteger.length === 0) return graph.node('Add', [graph.joined(columns.splice(0, count)), vector(graph, start)])
+    if (isInteger.length === 0) return graph.node('Add', [graph.joined(columns.splice(0, count)), graph.vector(start)])
     taken += count
     const own = graph.cut(numbers[0]!, taken - count, taken)
     if (isInteger[0]) return graph.node('Round', [own])
@@ -123,13 +123,9 @@ function withActionStage(graph: Graph, x: string, stage: ActionStage): string {
   if (stage.kind === 'squash') return graph.node('Tanh', [x])
   if (stage.kind === 'clip') {
     const [low, high] = [stage.low.map((bound) => bound ?? -Infinity), stage.high.map((bound) => bound ?? Infinity)]
-    return graph.node('Max', [graph.node('Min', [x, vector(graph, high)]), vector(graph, low)])
+    return graph.node('Max', [graph.node('Min', [x, graph.vector(high)]), graph.vector(low)])
   }
   const scale = stage.low.map((low, i) => (stage.high[i]! - low) / (stage.from[1] - stage.from[0]))
   const shift = stage.low.map((low, i) => low - scale[i]! * stage.from[0])
-  return graph.node('Add', [graph.node('Mul', [x, vector(graph, scale)]), vector(graph, shift)])
-}
-
-function vector(graph: Graph, values: readonly number[]): string {
-  return graph.constant(Float32Array.from(values), [values.length])
+  return graph.node('Add', [graph.node('Mul', [x, graph.vector(scale)]), graph.vector(shift)])
 }

@@ -1,4 +1,5 @@
 /** What an ONNX model says about its inputs, state and outputs. It is stored as JSON, under the metadata key `grapevine`. */
+import type { ActionRow } from '../../envs/wrappers/action-row.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { numberCount } from '../forms/restored-spaces.ts'
 
@@ -40,7 +41,10 @@ export interface Input extends Tensor {
 
 /** `size` values of the flat input, from index `start` on. */
 export interface FlatPart {
-  readonly key: Key
+  /** Absent for the last actions. */
+  readonly key?: Key
+  /** Set if a frame is the action before a step, in this form, or zeros before an episode's first step. */
+  readonly action?: ActionRow
   readonly start: number
   readonly size: number
   /** The part's last `frames` values are each flattened and reshaped to `shape`, and then joined along `axis`, oldest first. */

@@ -1,10 +1,11 @@
 /**
  * The flat inputs of an ONNX model (onnx.ts), whose caller flattens observations and stacks frames.
  *
- * `observation` has every part but the Sequences, each with its frames joined. A Sequence is an input [batch, rows, columns] without flags
+ * `observation` has every part but the Sequences, each with its frames joined, and then the last actions. A Sequence is an input [batch, rows, columns] without flags
  * or padding, which is named `observation` if there is no other part, and otherwise `observation.NAME`. If the policy has `offsets`, these
  * inputs are float64.
  */
+import { actionRowSize } from '../../envs/wrappers/action-row.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 import { shapeOf } from '../forms/restored-spaces.ts'
@@ -32,9 +33,18 @@ export function flatInputs(graph: Graph, facts: PolicyFacts): Observed {
   if (shape[0]! > 0) {
     const copies = inputCopies(facts).map(({ from, size }) => ({ from: withoutSequences(from, sequences), size }))
     const given = copies.reduce((left, { size }) => left - size, shape[0]!)
-    const parts = flatParts(facts)
+    const actions = actionPart(facts, given)
+    const parts = flatParts(facts)?.concat(actions ?? [])
     const observation = graph.input({ name: 'observation', dtype, shape: shape.with(0, given), ...(parts && { parts }) })
-    const whole = copies.reduce((x, { from, size }) => graph.joined([x, graph.cut(x, from, from + size)]), observation)
+    // The network reads the copies before the last actions.
+    const whole = copies.reduce((x, { from, size }, i) => {
+      const end = copies.slice(0, i).reduce((sum, copy) => sum + copy.size, actions?.start ?? given)
+      return graph.joined([
+        graph.cut(x, 0, end),
+        graph.cut(x, from, from + size),
+        ...(actions ? [graph.cut(x, end, end + actions.size)] : []),
+      ])
+    }, observation)
     const planes = inputPlanes(facts).map((each) => ({ ...each, from: withoutSequences(each.from, sequences) }))
     rest = graph.withChannelsLast(whole, shape[0]!, planes)
     if (offsets) rest = graph.lessOffsets(rest, outsideSequences(offsets.input, sequences), shape)
@@ -47,7 +57,17 @@ export function flatInputs(graph: Graph, facts: PolicyFacts): Observed {
   return { rest, rows }
 }
 
-/** Describes the input `observation`. Undefined if the policy does not store its spaces. */
+/** Describes the last actions, which end the `width` values of the input `observation`. Undefined if the policy sees none. */
+function actionPart(facts: PolicyFacts, width: number): FlatPart | undefined {
+  const stage = facts.observe.find((each) => each.kind === 'lastAction')
+  if (stage === undefined) return undefined
+  const { kind: _, ...action } = stage
+  const frames = stackRuns(facts).at(-1)?.frames ?? 1
+  const size = frames * actionRowSize(action)
+  return { action, start: width - size, size, frames, shape: [actionRowSize(action)], axis: 0 }
+}
+
+/** Describes the observation's parts in the input `observation`. Undefined if the policy does not store its spaces. */
 function flatParts(facts: PolicyFacts): readonly FlatPart[] | undefined {
   let start = 0
   return observedSpaces(facts)?.parts.flatMap((part) => {

@@ -80,6 +80,10 @@ export class Graph {
     return this.constant(Float32Array.of(value), [])
   }
 
+  vector(values: readonly number[]): string {
+    return this.constant(Float32Array.from(values), [values.length])
+  }
+
   integers(...values: readonly number[]): string {
     return this.constant(BigInt64Array.from(values, BigInt), [values.length])
   }

@@ -1,7 +1,8 @@
 /**
  * Lays out one step's observation like the network's input, for a model with named inputs (onnx-named.ts). What the policy keeps from
- * earlier steps becomes a state of the model. Element 0 of each state is 1 once an episode has begun, so a state of zeros begins one.
+ * earlier steps becomes a state of the model. A state of zeros begins an episode.
  */
+import { type ActionRow, actionRowSize } from '../../envs/wrappers/action-row.ts'
 import type { StackedRun } from '../../envs/wrappers/stacking.ts'
 import type { PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { choicesIn } from '../observing.ts'
@@ -19,18 +20,25 @@ export interface Remembering {
 
 /** `parts` has the flattened parts of the observation, without its Sequences. */
 export function withHistory(graph: Graph, facts: PolicyFacts, parts: readonly string[]): Remembering {
-  const feedback = facts.trialEpisodes === undefined ? null : trialFeedback(graph, facts)
-  const acted = (action: FlatAction): void => feedback?.acted(action)
-  const pieces = feedback ? [...parts, feedback.rest] : parts
-  if (pieces.length === 0) return { rest: '', acted }
+  const waiting: Remembering[] = []
+  const followed = (x: string, by: Remembering): string => {
+    waiting.push(by)
+    return graph.joined([x, by.rest].filter(Boolean))
+  }
+  const own = parts.length === 0 ? '' : graph.joined(parts)
+  const observed = facts.trialEpisodes === undefined ? own : followed(own, trialFeedback(graph, facts))
   const widths = stageWidths(facts)
   const flat = facts.observe.reduce((x, stage, i) => {
     const sequences = inputSequences({ ...facts, observe: facts.observe.slice(0, i) })
     const at = (from: number): number => withoutSequences(from, sequences)
+    if (stage.kind === 'lastAction') return followed(x, lastAction(graph, stage))
     if (stage.kind === 'append') return graph.joined([x, graph.cut(x, at(stage.from), at(stage.from) + stage.size)])
     if (stage.kind === 'transpose') return graph.withChannelsLast(x, at(widths[i]!), [{ ...stage, from: at(stage.from) }])
     return stage.kind === 'stack' ? stacked(graph, x, placedRuns(stage, widths[i]!), sequences) : x
-  }, graph.joined(pieces))
+  }, observed)
+  const acted = (action: FlatAction): void => {
+    for (const each of waiting) each.acted(action)
+  }
   const { input } = facts.network
   return { rest: input.length > 1 ? graph.reshaped(flat, input) : flat, acted }
 }
@@ -72,29 +80,30 @@ function stacked(graph: Graph, x: string, all: readonly (StackedRun & { from: nu
   return graph.joined(pieces)
 }
 
+/** Equivalent to the wrapper lastAction. */
+function lastAction(graph: Graph, form: ActionRow): Remembering {
+  const state = graph.state('last_action', actionRowSize(form))
+  return { rest: state.name, acted: (action) => state.next(actionRow(graph, form, action)) }
+}
+
 /** What follows the observation in a trial (envs/trials/feedback.ts). The caller gives the last reward, and says when an episode begins. */
 function trialFeedback(graph: Graph, { action }: PolicyFacts): Remembering {
-  const choices = choicesIn(action)
-  const size = choices.reduce((sum, n) => sum + n, action.kind === 'discrete' ? 0 : action.size)
+  const form = { choices: choicesIn(action), bounds: new Array<null>(action.kind === 'discrete' ? 0 : action.size).fill(null) }
   const reward = graph.input({ name: 'reward', dtype: 'float32', shape: [] })
   const isStart = graph.cast(graph.input({ name: 'episode_start', dtype: 'bool', shape: [] }), 'float32')
-  const last = flaggedState(graph, 'last_action', size)
-  const feedback = graph.joined([last.values(0, size), ...[reward, isStart].map((x) => graph.reshaped(x, [1]))])
+  const last = flaggedState(graph, 'last_action', actionRowSize(form))
+  const feedback = graph.joined([last.values(0, actionRowSize(form)), ...[reward, isStart].map((x) => graph.reshaped(x, [1]))])
   return {
     rest: graph.node('Where', [last.hasBegun, feedback, graph.scalar(0)]),
-    acted: ({ indices, numbers }) => last.next([...indices.map((index, i) => oneHotIndex(graph, index, choices[i]!)), ...numbers]),
+    acted: (taken) => last.next([actionRow(graph, form, taken)]),
   }
 }
 
-function oneHotIndex(graph: Graph, index: string, n: number): string {
-  return graph.cast(
-    graph.node('Equal', [
-      index,
-      graph.constant(
-        Float32Array.from({ length: n }, (_, i) => i),
-        [n],
-      ),
-    ]),
-    'float32',
-  )
+/** Equivalent to `writeActionRow`. */
+function actionRow(graph: Graph, { choices, bounds }: ActionRow, { indices, numbers }: FlatAction): string {
+  const flags = indices.map((index, i) => graph.cast(graph.node('Equal', [index, graph.vector([...Array(choices[i]).keys()])]), 'float32'))
+  const pairs = bounds.map((pair) => pair ?? [-1, 1])
+  const [centres, scales] = [pairs.map(([low, high]) => (low + high) / 2), pairs.map(([low, high]) => 2 / (high - low || 1))]
+  const scaled = numbers.map((x) => graph.node('Mul', [graph.node('Sub', [x, graph.vector(centres)]), graph.vector(scales)]))
+  return graph.joined([...flags, ...scaled])
 }

@@ -107,8 +107,5 @@ function oneHot(graph: Graph, x: string, leaf: Leaf, name: string): string {
   const unset = graph.node('Sub', [graph.scalar(numberCount(leaf.space)), graph.node('ReduceSum', [flags, graph.integers(axis)])])
   // A value that sets no flag makes this node fail. ONNX runtimes show the name of a failed node, so its name is the error message.
   const message = `the input ${name} has a value outside its space`
-  return graph.node('Add', [
-    flags,
-    graph.node('Gather', [graph.constant(Float32Array.of(0), [1]), graph.cast(unset, 'int64')], [], message),
-  ])
+  return graph.node('Add', [flags, graph.node('Gather', [graph.vector([0]), graph.cast(unset, 'int64')], [], message)])
 }

@@ -90,6 +90,20 @@ test('an ONNX model makes the copies of a table itself', async () => {
   assertClose(logits!.data as Float32Array, forward.output('logits')!, 1e-5, 1e-5)
 })
 
+test('the copies of a table come before the last action', async () => {
+  const spec: NetworkSpec = { input: [7], torso: [], heads: [head('logits', 2)], vectors: [] }
+  const parameters = someParameters(spec, 5)
+  const observe: ObservationStage[] = [
+    { kind: 'append', from: 1, size: 2 },
+    { kind: 'lastAction', choices: [2], bounds: [] },
+  ]
+  const model = encodeOnnx({ facts: { ...facts(spec, observe), observationShape: [3] }, parameters })
+  const { logits } = await runOnnx(model, { ...spec, input: [5] }, Float32Array.of(9, 3, 4, 0, 1))
+  const forward = new ForwardPass(facts(spec), parameters)
+  forward.run(Float32Array.of(9, 3, 4, 3, 4, 0, 1))
+  assertClose(logits!.data as Float32Array, forward.output('logits')!, 1e-5, 1e-5)
+})
+
 test('normalising is part of the ONNX graph, for stacked frames as well', async () => {
   const spec: NetworkSpec = { input: [4], torso: [], heads: [head('logits', 2)], vectors: [] }
   const parameters = someParameters(spec, 5)

@@ -126,6 +126,20 @@ const CASES: Readonly<Record<string, readonly [DeclaredSpace, DeclaredSpace, Par
     { algorithm: 'apex' },
     [],
   ],
+  'the last actions': [ROBOT, MIXED, { actionHistory: 3 }, ['history', 'last_action']],
+  'the last action beside a single camera': [box([3, 8, 10], 0, 255), TORQUES, { actionHistory: 1, frameStack: 1 }, ['last_action']],
+  'a transposed copy of a table, before the last action': [
+    dict({ clock: box([1]), jobs: box([6, 3]) }),
+    TORQUES,
+    {
+      wrappers: [
+        { id: 'copyPart', options: { part: 1 } },
+        { id: 'table', options: { part: 2, turned: 1 } },
+        { id: 'lastAction', options: {} },
+      ],
+    },
+    ['last_action'],
+  ],
   'trials of two episodes': [box([3]), MIXED, { memory: 5, environmentOptions: { trialEpisodes: 2 } }, ['memory', 'last_action']],
 }
 
