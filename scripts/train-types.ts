@@ -13,6 +13,7 @@ const LAYERS = 'readonly number[] | string'
 const OTHERS: Readonly<Record<string, readonly [type: string, about: string]>> = {
   layers: [LAYERS, 'The widths of the hidden layers, such as [64, 64]'],
   criticLayers: [LAYERS, "The widths of the critic's hidden layers"],
+  criticOnly: ['readonly (string | number)[] | string', 'The keys of a Dict or Tuple observation that only the critics read'],
   activation: ["'tanh' | 'relu' | 'silu'", 'The activation function'],
   observationLayout: ["'table' | 'grid' | 'flat'", 'How the network reads a two-dimensional observation'],
   memory: ['number', 'The units of a GRU, for a partially observable environment'],

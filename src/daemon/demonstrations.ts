@@ -7,27 +7,32 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describedVector } from '../envs/fit/described.ts'
 import { offsetsIn } from '../envs/fit/offsets.ts'
+import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
 import { refusal } from '../envs/grants.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials } from '../envs/trials/option.ts'
+import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
+import { lacksParts, withStandIns } from '../learn/demonstrations/critic-only.ts'
 import { stepsOf } from '../learn/demonstrations/items.ts'
 import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
 import { readEpisodes, type Spaces } from '../learn/demonstrations/read.ts'
 import { wrapEpisodes } from '../learn/demonstrations/wrapped.ts'
 import { limitsOf } from '../learn/instance-limits.ts'
+import type { Survey } from '../learn/task.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { mean, plural } from '../observe/format.ts'
 import type { PeerPorts, Run } from '../peer/run/run.ts'
 import { registerOwn } from '../platform/node/modules/own-network.ts'
+import { actorSpaces } from '../policies/actor-alone.ts'
 import type { Demonstration } from '../ports/demonstrations.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Replica } from '../ports/replica.ts'
 import { readDemonstrations } from '../saved/demonstrations.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { digitsOf } from '../store/numbered-files.ts'
-import { byCaller, flag } from '../util/advice.ts'
+import { assignedName, byCaller, flag } from '../util/advice.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { product } from '../util/shapes.ts'
@@ -78,20 +83,17 @@ export class Demonstrations {
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
       // The limit on episodes applies when a run is created. An existing run must be able to go on with those that it has kept.
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
-      const episodes = readEpisodes(
-        decodeNpz(bytes, MAX_FILE_BYTES, spaces.offsets !== undefined),
-        spaces,
-        product(settings.network.input),
-        options,
-      )
+      const file = decodeNpz(bytes, MAX_FILE_BYTES, spaces.offsets !== undefined)
+      const parts = criticOnlyParts(settings.wrappers)
+      const isPartial = lacksParts(file, spaces, parts)
+      const read = readEpisodes(file, isPartial ? actorSpacesOf(settings) : spaces, product(settings.network.input), options)
+      const episodes = isPartial ? withStandIns(read, spaces.observationSpace, parts, this.#rehearsed()?.ranges) : read
       const { lacksRewards } = episodes[0]!
       const imitates = Number(settings.algorithm.hyperparameters.imitationUpdates) > 0
-      if (run === null && replays && lacksRewards)
-        warn(
-          `there is no array "rewards", so they are only ${imitates ? 'imitated' : 'cloned'}; with rewards, ${settings.algorithm.id} would also learn values from them`,
-        )
+      if (run === null && replays && (lacksRewards || isPartial)) warn(unvaluedText(isPartial, imitates, settings.algorithm.id))
       if (run === null) this.#pending = { bytes, episodes, spaces, settings }
-      return replays && (imitates || !lacksRewards) ? withReplayed(settings, episodes, spaces) : settings
+      const replayed = isPartial ? episodes.map((episode) => ({ ...episode, lacksRewards: true as const })) : episodes
+      return replays && (imitates || !replayed[0]!.lacksRewards) ? withReplayed(settings, replayed, spaces) : settings
     } catch (error) {
       this.#context.signal.throwIfAborted()
       if (error instanceof GrapevineError) throw error
@@ -120,6 +122,11 @@ export class Demonstrations {
       : `${plural(episodes.length, 'episode')} with a mean return of ${mean(demonstrated)}`
     const message = `Cloned the policy from ${shown}${reached}.`
     return { event: 'cloned', episodes: episodes.length, steps: stepsOf(episodes), demonstrated, returnMean, message }
+  }
+
+  #rehearsed(): Survey | null | undefined {
+    const { run } = this.#context.settings
+    return 'newRun' in run ? run.newRun.survey : null
   }
 
   /** The demonstrations with which an existing run was created. Throws if `given` differs from them. */
@@ -182,6 +189,20 @@ export class Demonstrations {
       await evaluator.stop()
     }
   }
+}
+
+/** Says why an off-policy algorithm learns no values from the demonstrations. */
+function unvaluedText(isPartial: boolean, imitates: boolean, algorithm: string): string {
+  const [why, missing] = isPartial
+    ? [`the keys in ${assignedName('criticOnly')} are missing`, 'those keys']
+    : ['there is no array "rewards"', 'rewards']
+  return `${why}, so they are only ${imitates ? 'imitated' : 'cloned'}; with ${missing}, ${algorithm} would also learn values from them`
+}
+
+function actorSpacesOf(settings: LearnerSettings): Spaces {
+  const { id, options } = settings.environment
+  const ofActor = inOrderOf(actorSpaces(probeSpaces(id, options).spaces, settings.wrappers), id, options)
+  return spacesOf({ ...settings, environment: { ...settings.environment, options: ofActor } })
 }
 
 /** The spaces of the learner's environment. Throws if that kind of environment does not support demonstrations. */

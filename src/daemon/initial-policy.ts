@@ -3,9 +3,11 @@
 import { ENGINES } from '../engines/capabilities.ts'
 import { OFFSETS } from '../envs/fit/offsets.ts'
 import { FIT_OPTIONS } from '../envs/fit/options.ts'
+import { PARTS_LEFT_OUT } from '../envs/fit/order.ts'
 import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { inheritedCriticOnly } from '../learn/defaults/critic-only.ts'
 import { withPartsOf } from '../learn/defaults/inherited-inputs.ts'
 import type { StatedSpaces } from '../ports/files.ts'
 import type { InitialWeights } from '../ports/tensors.ts'
@@ -42,10 +44,12 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   const weights = await readInitialWeights(initFrom).catch(() => null)
   if (weights?.architecture === undefined) return settings
   const { architecture: trained, environment } = weights
-  const newRun = withinBudget(
+  const ordered = withinBudget(
     await inOrder(forGoalPolicy(forPolicy(run.newRun, trained.network), trained), environment?.spaces, settings),
     settings.plannedPeers,
   )
+  const inherited = ordered.criticOnly ? [] : inheritedCriticOnly(weights, ordered)
+  const newRun = inherited.length > 0 ? { ...ordered, criticOnly: inherited } : ordered
   const source = withPartsOf(weights, newRun)?.weights.architecture ?? trained
   const { memory = source.network.memory, cooperation } = newRun
   const canRecur =
@@ -68,7 +72,7 @@ async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settin
   const integers = trained?.integers?.filter(({ firstOutput }) => firstOutput === undefined) ?? []
   const { environment: id, environmentOptions: own, survey: found } = newRun
   const fitted = inOrderOf(trained && { ...trained, integers }, id, own)
-  const { [OFFSETS]: __, ...rest } = fitted
+  const { [OFFSETS]: __, [PARTS_LEFT_OUT]: ___, ...rest } = fitted
   // The policy's statistics describe values less its own offsets, so those apply unless the observation has other parts.
   const seesAlike = () => !trained || String(trained.observation.toSorted()) === String(probeSpaces(id, own).spaces.observation.toSorted())
   const offsets = (trained?.offsets ?? found?.offsets) && seesAlike() ? (trained?.offsets ?? []) : found?.offsets

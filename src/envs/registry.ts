@@ -11,7 +11,7 @@ import { sortedJson } from '../util/sorted-json.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
 import { offsetsIn } from './fit/offsets.ts'
-import { PART_ORDER } from './fit/order.ts'
+import { PART_ORDER, PARTS_LEFT_OUT } from './fit/order.ts'
 import { hasIndex, USE } from './indexed.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
@@ -184,9 +184,9 @@ function keepsByReset(id: string, options: Options): boolean {
 
 /** Whether the entry has a `makeVector` that can be used with these options. */
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
-  // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered,
+  // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered or left out,
   // and no offset can be subtracted before they are rounded.
-  if ((PART_ORDER in options || offsetsIn(options).length > 0) && !sourceOf(spec.id).inPython) return false
+  if ((PART_ORDER in options || PARTS_LEFT_OUT in options || offsetsIn(options).length > 0) && !sourceOf(spec.id).inPython) return false
   // An evaluation gives each episode a seed of its own, and a custom `makeVector` takes only one for all its rows.
   if (RESTS in options && sourceOf(spec.id).kind === 'module') return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)

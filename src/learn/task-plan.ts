@@ -2,13 +2,15 @@ import { describedVector } from '../envs/fit/described.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
+import { actorSpans } from '../envs/wrappers/critic-only.ts'
 import { wrapFor } from '../envs/wrappers/upgrade-images.ts'
-import type { WrapperUse } from '../envs/wrappers/wrap.ts'
+import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue, Sizing } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import { assignedName } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Preset } from './algorithms/definition.ts'
+import { criticOnlyMarks, requireAsymmetric, withMarks } from './defaults/critic-only.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
 import { entryPreset, withNatureCnn } from './defaults/entry.ts'
 import { forLargeGoals } from './defaults/goals.ts'
@@ -61,7 +63,9 @@ export function planTask(task: Task): TaskPlan {
   const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
   // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
   const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
-  const undiscounted = planWrappers(task, { preset: chosen, isTuned: tuned, source }, inner)
+  const marks = criticOnlyMarks(task)
+  const marked = marks.length === 0 ? inner : wrapVector(inner, marks)
+  const undiscounted = withMarks(planWrappers(task, { preset: chosen, isTuned: tuned, source }, marked), marks, inner)
   const discounted = (by: Task['hyperparameters']) => withGamma(undiscounted, task.wrappers === undefined ? chosen : null, by)
   const wrappers = discounted(hyperparameters)
   const seen = wrapFor(source?.network.input ?? [], inner, wrappers)
@@ -69,12 +73,13 @@ export function planTask(task: Task): TaskPlan {
   const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
   requireSuitedSpaces(task, wrapped)
   const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-  const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
+  const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, marked.observationSpace, wrappers) : null
   const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
   const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
   const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
   const planned = task.network ?? networkFor(algorithm, besideActions(plan, wrapped.observationSpace), wrapped)
   const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
+  requireAsymmetric(task, network, seen.observationSpace)
   requireLayout(task, network)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
@@ -124,8 +129,8 @@ function fittedTo(
   const observationSpace = isRead ? space : { ...space, shape: [space.low.length] }
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
-  const isFlags = raw.high.every((most) => most <= 1)
-  const isNormalised = wrappers.some(({ id }) => id === 'normaliseObservations')
+  const isFlags = actorSpans(raw).every(({ from, size }) => raw.high.subarray(from, from + size).every((most) => most <= 1))
+  const isNormalised = wrappers.some(({ id, options }) => id === 'normaliseObservations' && !options.forCritics)
   const environments = task.survey?.environments
   const widened = { ...general, hyperparameters: { ...general.hyperparameters, ...(environments && { environments }) } }
   const fitted = fittedPreset(widened, {

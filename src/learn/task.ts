@@ -22,6 +22,8 @@ export interface TaskChoices {
   readonly layers?: readonly number[]
   /** The units of the critic's dense layers. If given, the critic shares no dense layer with the actor. */
   readonly criticLayers?: readonly number[]
+  /** The keys of the observation that only the critics read. Nested keys are joined by dots. */
+  readonly criticOnly?: readonly string[]
   readonly normalisers?: Normalisers
   /** Whether the network has convolutions. By default it does if there are images. */
   readonly convolves?: boolean

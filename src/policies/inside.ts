@@ -88,6 +88,8 @@ export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
  * which rewards were scaled in training.
  */
 export function valueIn(seen: Seen): number {
+  if (seen.facts.environment?.spaces?.criticOnly)
+    throw usageError('This policy has no value, because it is the actor alone: its critic needs the keys in criticOnly.')
   const q = learnedQ(seen)
   return inRewardUnits(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
 }

@@ -90,7 +90,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     ...(channelsFirst.length > 0 && { channelsFirst }),
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
-    action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
+    action: actionFacts(actionSpace, act, replica.network.heads.some(({ name }) => name === 'logStd') && !replica.network.own),
     ...units,
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),

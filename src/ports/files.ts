@@ -32,6 +32,8 @@ export interface StatedSpaces {
   /** The integer Boxes among the actions of a Python environment. */
   readonly integers?: readonly IntegerPart[]
   readonly offsets?: Offsets
+  /** For a policy: the parts that only its critics read. `observation` lacks them, and they are ignored if an environment has them. */
+  readonly criticOnly?: readonly string[]
 }
 
 /**

@@ -88,6 +88,11 @@ export interface PartSpec {
    * have no `layers` of their own.
    */
   readonly isShared?: true | undefined
+  /**
+   * The torso does not read this part. Its output follows the output of the torso or the GRU as an input of the head `value` alone. A
+   * network without that head ignores the part.
+   */
+  readonly isCriticOnly?: true | undefined
 }
 
 export interface NetworkSpec {

@@ -16,6 +16,7 @@ import { savedCriticStatistics } from '../learn/networks/critic-statistics.ts'
 import { normalisersOf } from '../learn/state.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { actorAlone } from '../policies/actor-alone.ts'
 import { policyFacts } from '../policies/policy-facts.ts'
 import { criticsOf } from '../policies/saved-critics.ts'
 import type { PolicyFile } from '../ports/policy.ts'
@@ -143,14 +144,14 @@ export function fromCheckpoint(checkpoint: Checkpoint, from: string, choice: Env
 type Origin = Pick<Checkpoint['facts'], 'run' | 'version' | 'steps' | 'returnMean' | 'needsSampling'>
 
 export function policyOfState(manifest: Manifest, state: Checkpoint['state'], origin: Origin, choice: EnvironmentChoice): PolicyFile {
-  const { environment, algorithm, network } = manifest
-  const normalisers = normalisersOf(state)
+  const actor = actorAlone({ ...manifest, normalisers: normalisersOf(state) })
+  const { environment, algorithm, network, normalisers } = actor
   const parameters = state.parameters as Float32Array
   const { run, version, steps, returnMean, needsSampling } = origin
-  const played = asSingle(singleOf(manifest), () => playedEnvironment(manifest, choice, true))
+  const played = asSingle(singleOf(manifest), () => playedEnvironment(actor, choice, true))
   const described = policyFacts({
     environment: played,
-    wrappers: playedWrappers(manifest, played),
+    wrappers: playedWrappers(actor, played),
     algorithm: algorithm.id,
     ...playedInstances(environment, algorithm),
     network: networkFor(network, played.options),

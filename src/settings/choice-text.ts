@@ -1,5 +1,6 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
+import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
 import { type Planned, suggestedAlgorithm } from '../learn/defaults/slow-steps.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
 import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
@@ -18,6 +19,11 @@ export interface ChoiceText {
   readonly settings: string
   /** Says when the learning rate reaches its final value. Present only for a run with a time limit. */
   readonly schedule?: string
+}
+
+function criticText(wrappers: Architecture['wrappers']): string {
+  const names = criticOnlyParts(wrappers).map(({ name }) => name)
+  return names.length === 0 ? '' : `; only the critic reads ${names.join(', ')}`
 }
 
 function rangeText(wrappers: Architecture['wrappers']): string {
@@ -43,7 +49,7 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${rangeText(wrappers)}${suggestionText(newRun, plan)}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(wrappers)}${rangeText(wrappers)}${suggestionText(newRun, plan)}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }
@@ -93,7 +99,11 @@ function presetText(newRun: NewRun): string {
 
 function networkText({ own, parts = [], torso, heads, memory }: NetworkSpec): string {
   if (own !== undefined) return `custom model ${own.id}`
-  const layers: LayerSpec[] = [...parts.flatMap((part) => (isFlatCopy(part) ? [] : part.layers)), ...torso, ...(heads[0]?.layers ?? [])]
+  const layers: LayerSpec[] = [
+    ...parts.flatMap((part) => (isFlatCopy(part) || part.isCriticOnly ? [] : part.layers)),
+    ...torso,
+    ...(heads[0]?.layers ?? []),
+  ]
   const sizes = {
     CNN: layers.flatMap((layer) => (layer.kind === 'conv' ? layer.filters : [])),
     MLP: layers.flatMap((layer) => (layer.kind === 'dense' ? layer.units : [])),
@@ -101,8 +111,11 @@ function networkText({ own, parts = [], torso, heads, memory }: NetworkSpec): st
   }
   const named = Object.entries(sizes).flatMap(([kind, each]) => (each.length === 0 ? [] : `${kind} ${each.join('-')}`))
   return (
-    [...parts.flatMap((part) => tableText(part, heads)), ...(parts.some(isFlatCopy) ? ['also read flat'] : []), ...named].join(', ') ||
-    'linear policy'
+    [
+      ...parts.flatMap((part) => (part.isCriticOnly ? [] : tableText(part, heads))),
+      ...(parts.some(isFlatCopy) ? ['also read flat'] : []),
+      ...named,
+    ].join(', ') || 'linear policy'
   )
 }
 

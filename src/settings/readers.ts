@@ -167,6 +167,7 @@ export const TASK_ASSIGNMENTS = [
   'observationLayout',
   'logStdInit',
   'criticLayers',
+  'criticOnly',
   'normalize',
   'policy',
   'env_wrapper',

@@ -6,6 +6,7 @@
  *   actionHistory=8                                       the number of its last actions that the policy sees
  *   layers=128,128                                        the units of the dense layers, or none
  *   criticLayers=256,256                                  the critic's layers; it then shares none with the actor
+ *   criticOnly=state,map                                  the keys of the observation that only the critics read, or none
  *   normalize=true                                        normalise observations and rewards; or VecNormalize's arguments
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             the units of a GRU after those layers
@@ -57,6 +58,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const wrappers = read('wrappers', readWrappers, '"normaliseObservations,frameStack:frames=4", or none')
   const layers = read('layers', readLayers, '"128,128", or none')
   const criticLayers = read('criticLayers', readLayers, '"256,256", or none')
+  const criticOnly = read('criticOnly', readKeys, '"state" or "state,robot.mass", or none')
   const normalisers = read(
     'normalize',
     readNormalize,
@@ -83,6 +85,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     ...(layers === undefined ? {} : { layers }),
     ...(convolutions === undefined ? {} : { convolutions }),
     ...(criticLayers && { criticLayers }),
+    ...(criticOnly && { criticOnly }),
     ...(normalisers && { normalisers }),
     ...((assigned.policy === 'MlpPolicy' || assigned.policy === 'CnnPolicy') && { convolves: assigned.policy === 'CnnPolicy' }),
     ...(memory === undefined ? {} : { memory }),
@@ -135,6 +138,12 @@ function readFrames(value: HyperValue): Readonly<Record<string, number>> | null 
       })
   const { data } = namedFrames.safeParse(pairs)
   return data ? Object.fromEntries(data) : null
+}
+
+/** The parts of a Tuple have numbers as keys. */
+function readKeys(value: HyperValue): readonly string[] | null {
+  const keys = value === null ? [] : typeof value === 'boolean' ? [value] : (listIn(value) ?? wordsOf(value))
+  return keys.every((key) => (typeof key === 'string' && key !== '') || Number.isSafeInteger(key)) ? keys.map(String) : null
 }
 
 function readLayers(value: HyperValue): readonly number[] | null {

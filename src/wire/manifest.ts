@@ -196,7 +196,7 @@ const table = z.strictObject({
 })
 const part = { name: id, shape, layers: z.array(layer), table: z.exactOptional(table) }
 const partsOf = <Part extends z.core.SomeType>(each: Part) => z.array(each).check(z.minLength(1))
-const parts = partsOf(z.strictObject(part))
+const parts = partsOf(z.strictObject({ ...part, isCriticOnly: z.exactOptional(z.literal(true)) }))
 const criticParts = partsOf(z.strictObject({ ...part, isShared: z.exactOptional(z.literal(true)) }))
 const rows = z.exactOptional(z.array(z.strictObject({ table: id, ...rowRange })))
 const headsOf = (each: typeof layer | typeof criticLayer) =>

@@ -6,6 +6,7 @@
 import { inOrderOf } from '../../envs/fit/spaces.ts'
 import { hasIndex } from '../../envs/indexed.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
+import { actorSpaces } from '../../policies/actor-alone.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { hasEvalEnv } from '../../settings/eval-env.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -47,7 +48,7 @@ export class EvalEnv {
           throw new GrapevineError('usage', 'local', message)
         }
         this.#named ??= await loadEvalEnv(this.#settings)
-        this.#fit = await requireFit(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings))
+        this.#fit = await requireFit(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings), learner.wrappers)
         return workers.learner(learner)
       },
     }
@@ -64,9 +65,10 @@ export class EvalEnv {
     if (!hasEvalEnv(settings)) return null
     const named = this.#named ?? (await loadEvalEnv(settings))
     if (await rememberEvalEnv(settings, named, storage, run.id)) warn('eval_env_changed', CHANGED)
-    const trained = learnerSettings(run.manifest, settings, network.id, run.joined).environment
+    const { environment: trained, wrappers } = learnerSettings(run.manifest, settings, network.id, run.joined)
     const evaluated = evalEnvBeside(trained, named, settings)
-    const { spaces = run.manifest.environment?.spaces, remarks = [] } = this.#fit ?? {}
+    const stated = run.manifest.environment?.spaces
+    const { spaces = stated && actorSpaces(stated, wrappers), remarks = [] } = this.#fit ?? {}
     if (remarks.length > 0) warn('eval_env_differs', `The evaluation environment differs: ${remarks.join('; ')}.`)
     const { maxEpisodeSteps: limit } = evaluated.options
     if (typeof limit === 'number' && limit === trained.options.maxEpisodeSteps) {

@@ -3,11 +3,13 @@
  * training, and only one instance if a second would disturb it. Its steps are timed, because they may be far slower than those of
  * training.
  */
+import { PARTS_LEFT_OUT } from '../../envs/fit/order.ts'
 import { hasIndex } from '../../envs/indexed.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { EVALUATION_ROWS } from '../../learn/limits.ts'
 import { rehearsalOf } from '../../platform/node/threads/stage.ts'
+import { actorNetwork, actorWrappers } from '../../policies/actor-alone.ts'
 import type { Sharing } from '../../ports/files.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachineUse } from '../../ports/machine.ts'
@@ -30,6 +32,7 @@ export async function evaluatorSettings(
   const workers = Math.min(instances, Math.max(cores, machine?.workers ?? 1))
   return {
     ...learner,
+    ...(PARTS_LEFT_OUT in environment.options && { wrappers: actorWrappers(learner.wrappers), network: actorNetwork(learner.network) }),
     environment: { ...environment, sharing },
     inEvalEnv: true,
     modules: module === undefined ? [] : [module],

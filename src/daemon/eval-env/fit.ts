@@ -1,7 +1,10 @@
 import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
 import { inOrderOf, probeSpaces } from '../../envs/fit/spaces.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import { criticOnlyMarks } from '../../learn/defaults/critic-only.ts'
 import { requireOpponent } from '../../learn/evaluate/opponents.ts'
 import { beforeTraining } from '../../platform/node/modules/own-environment.ts'
+import { actorSpaces } from '../../policies/actor-alone.ts'
 import type { StatedSpaces } from '../../ports/files.ts'
 import { hasEvalEnv } from '../../settings/eval-env.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -10,15 +13,21 @@ import { type Environment, evalEnvBeside, loadEvalEnv, ofEvalEnv } from './load.
 
 /**
  * Checks that one policy can act in both the training and the evaluation environment, and throws `usage` if their spaces differ. Returns
- * the training spaces, and `remarks` on other differences that the user may not have intended. Each environment is created once, and closed
+ * the spaces of the actor, and `remarks` on other differences that the user may not have intended. Each environment is created once, and closed
  * before the next.
  */
-export async function requireFit(trained: Environment, evaluated: Environment): Promise<{ spaces: StatedSpaces; remarks: string[] }> {
-  const there = await probe(trained, trained.options)
-  const ordered = async () => probe(evaluated, inOrderOf(there.spaces, evaluated.id, evaluated.options))
+export async function requireFit(
+  trained: Environment,
+  evaluated: Environment,
+  wrappers: readonly WrapperUse[],
+): Promise<{ spaces: StatedSpaces; remarks: string[] }> {
+  const whole = await probe(trained, trained.options)
+  const spaces = actorSpaces(whole.spaces, wrappers)
+  const there = spaces === whole.spaces ? whole : await probe(trained, inOrderOf(spaces, trained.id, trained.options))
+  const ordered = async () => probe(evaluated, inOrderOf(spaces, evaluated.id, evaluated.options))
   const differences = differencesOf(there, await ordered().catch(beforeTraining).catch(ofEvalEnv))
   const refused = clausesOf(differences, ['misfit', 'form', 'observation bounds'])
-  if (refused.length === 0) return { spaces: there.spaces, remarks: clausesOf(differences, ['more masks', 'time limit']) }
+  if (refused.length === 0) return { spaces, remarks: clausesOf(differences, ['more masks', 'time limit']) }
   const message = `The evaluation environment does not fit: ${refused.join('; ')}. One policy must act in both, so give them the same spaces and wrappers.`
   throw new GrapevineError('usage', 'local', message)
 }
@@ -30,7 +39,7 @@ export async function checkEvalEnv(settings: PeerSettings): Promise<void> {
   const named = await loadEvalEnv(settings)
   if (!hasEvalEnv(settings) || !('newRun' in settings.run) || settings.continues) return
   const trained = { id: settings.run.newRun.environment, options: settings.run.newRun.environmentOptions }
-  await requireFit(trained, evalEnvBeside(trained, named, settings))
+  await requireFit(trained, evalEnvBeside(trained, named, settings), criticOnlyMarks(settings.run.newRun))
 }
 
 async function probe(environment: Environment, options: Environment['options']) {

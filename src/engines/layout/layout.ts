@@ -5,7 +5,8 @@
  *
  * The canonical order is: the layers of the observation's parts, the torso, the GRU (`memory/input`, `memory/state`), each head's hidden
  * layers, linear output and layers for table rows (tables.ts), and the free vectors. Within a layer the kernel (or a layer norm's gain)
- * precedes the bias. Critics come last, with the prefix `critics/`, so the actor's parameters are at the front.
+ * precedes the bias. Critics come last, with the prefix `critics/`, so the actor's parameters are at the front. For the same reason, the
+ * parts that only the head `value` reads come after the free vectors, with the prefix `value/`, and are followed by that head.
  *
  * Layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`). A head's hidden layers have its name as a prefix
  * (`value/dense1/kernel`), and a part's layers have `part/` and its name (`part/camera/conv1/kernel`). A head's output layer
@@ -16,7 +17,7 @@
  * An invalid spec throws GrapevineError `bad_network`. Nothing large is allocated before the sizes have been checked.
  */
 
-import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/model.ts'
+import type { HeadSpec, NetworkSpec, OwnModelSpec, PartSpec, Slice } from '../../ports/model.ts'
 import { product } from '../../util/shapes.ts'
 import type { NetworkOutput } from '../engine.ts'
 import { encoderAt } from './encoder.ts'
@@ -39,6 +40,8 @@ export interface Part {
   readonly table: Table | null
   /** The layers of the shared encoder (encoder.ts), whose features are this part's output. The part then has no `layers`. */
   readonly encoder?: readonly Layer[]
+  /** Set if the part's output goes to the head `value` instead of the torso. */
+  readonly isCriticOnly?: true
   readonly outputSize: number
 }
 
@@ -107,21 +110,41 @@ export function actingPart({ critics: _, ...acting }: NetworkSpec): NetworkSpec 
 /** `actor` is given if `spec` describes its critics. */
 function layersOf(spec: NetworkSpec, slices: SliceList, actor?: NetworkLayout): NetworkLayout {
   const parts = partsOf(spec, slices, actor)
-  const joined = parts.reduce((total, { outputSize: size }) => total + size, 0)
-  if (parts.length > 0) bearable(joined, 'what the parts make together')
-  const torso = resolve(spec.torso, parts.length === 0 ? spec.input : [joined], '', slices)
+  const read = parts.filter(({ isCriticOnly }) => !isCriticOnly)
+  const torso = resolve(spec.torso, parts.length === 0 ? spec.input : [joinedSize(read)], '', slices)
   const memory = spec.memory === undefined ? null : memoryCell(product(torso.shape), spec.memory, slices)
   const top = memory === null ? torso.shape : [memory.units]
-  const heads = spec.heads.map((head): Head => {
+  const headOf = (head: HeadSpec, input: readonly number[]): Head => {
     named(head.name)
     positive(head.size, `the output of head ${head.name}`)
     finite(head.gain, `the gain of head ${head.name}`)
-    const hidden = resolve(head.layers, top, `${head.name}/`, slices)
+    const hidden = resolve(head.layers, input, `${head.name}/`, slices)
     const output = dense(head.name, product(hidden.shape), head.size, 'linear', slices)
-    const rows = rowHeadsOf(head, parts, memory === null ? output.inputs : product(torso.shape), slices)
+    const rows = rowHeadsOf(head, read, memory === null ? output.inputs : product(torso.shape), slices)
     return { name: head.name, size: head.size, gain: head.gain, layers: [...hidden.layers, output], rows }
-  })
-  return completed(spec, { parts, torso: torso.layers, memory, heads }, slices)
+  }
+  const critic = read.length < parts.length ? spec.heads.find(({ name }) => name === 'value') : undefined
+  const heads = spec.heads.filter((head) => head !== critic).map((head) => headOf(head, top))
+  const made = completed(spec, { parts, torso: torso.layers, memory, heads }, slices)
+  if (critic === undefined) return made
+  slices.prefix = 'value/'
+  const all = parts.map((part, i) => (part.isCriticOnly ? { ...part, ...partLayers(spec.parts![i]!, 0, slices) } : part))
+  slices.prefix = ''
+  const value = headOf(critic, [product(top) + joinedSize(all.filter(({ isCriticOnly }) => isCriticOnly))])
+  return { ...made, parts: all, heads: heads.toSpliced(spec.heads.indexOf(critic), 0, value), parameterCount: slices.count }
+}
+
+function joinedSize(parts: readonly Part[]): number {
+  const size = parts.reduce((total, { outputSize }) => total + outputSize, 0)
+  positive(size, 'what the parts make together')
+  bearable(size, 'what the parts make together')
+  return size
+}
+
+function partLayers(spec: PartSpec, actionSize: number, slices: SliceList): Pick<Part, 'layers' | 'table' | 'outputSize'> {
+  const { layers, shape } = resolve(spec.layers, spec.shape, `part/${spec.name}/`, slices)
+  const table = tableOf(spec, actionSize, slices)
+  return { layers, table, outputSize: table?.pooledSize ?? product(shape) }
 }
 
 /** Adds the free vectors after the network's layers, and lists its outputs. */
@@ -159,10 +182,11 @@ function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList, actor?: 
     if (spec.table === undefined && shape.length !== 1 && shape.length !== 3)
       throw bad(`the part ${name} must be [n] or [height, width, channels], not [${shape}]`)
     for (const size of shape) positive(size, `the part ${name}`)
-    const made = resolve(layers, shape, `part/${name}/`, slices)
-    const table = tableOf(spec, product(parts.at(-1)!.shape), slices)
     const size = product(shape)
-    const part = { name, offset, size, shape, layers: made.layers, table, outputSize: table?.pooledSize ?? product(made.shape) }
+    const own = spec.isCriticOnly
+      ? { layers: [], table: null, outputSize: size, isCriticOnly: true as const }
+      : partLayers(spec, product(parts.at(-1)!.shape), slices)
+    const part = { name, offset, size, shape, ...own }
     const encoder = actor && spec.isShared && layers.length === 0 ? encoderAt(actor, offset, size) : []
     offset += size
     return encoder.length === 0 ? part : { ...part, encoder, outputSize: outputSize(encoder.at(-1)!) }

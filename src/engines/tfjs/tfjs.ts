@@ -48,8 +48,12 @@ class TfjsNetwork extends CanonicalNetwork {
       const made = this.layout.parts.map(({ offset, size, layers }, i) =>
         this.#chain(layers, weights, rows.slice([0, offset], [batch, size]), parts[i]!).reshape<Tensor2D>([batch, -1]),
       )
-      const end = this.#chain(this.layout.torso, weights, made.length === 0 ? rows : tf.concat2d(made, 1), torso)
-      for (const [index, head] of this.layout.heads.entries()) this.#chain(head.layers, weights, end, heads[index]!)
+      const [ofTorso, ofCritic] = [undefined, true].map((mark) => made.filter((_, i) => this.layout.parts[i]!.isCriticOnly === mark))
+      const end = this.#chain(this.layout.torso, weights, made.length === 0 ? rows : tf.concat2d(ofTorso!, 1), torso)
+      for (const [index, { name, layers }] of this.layout.heads.entries()) {
+        const input = this.#isPrivileged(name) ? tf.concat2d([end.reshape<Tensor2D>([batch, -1]), ...ofCritic!], 1) : end
+        this.#chain(layers, weights, input, heads[index]!)
+      }
       for (const tensor of tensorsOf(pass)) tf.keep(tensor)
     })
     this.#pass = pass
@@ -67,11 +71,12 @@ class TfjsNetwork extends CanonicalNetwork {
       let error: Tensor | null = null
       for (const [index, head] of this.layout.heads.entries()) {
         const dy = tf.tensor(this.outputGradient(head.name), [batch, head.size], 'float32')
-        const part = this.#backChain(head.layers, pass.heads[index]!, dy, torsoToo, weights, into)
+        let part = this.#backChain(head.layers, pass.heads[index]!, dy, torsoToo, weights, into)
+        if (part !== null && this.#isPrivileged(head.name)) part = this.#backParts(pass, part.reshape([batch, -1]), true, weights, into)
         if (part !== null) error = error === null ? part : tf.add(error, shaped(part, error.shape))
       }
       const joined = error === null ? null : this.#backChain(this.layout.torso, pass.torso, error, inputToo, weights, into)
-      if (joined !== null && inputToo) this.#backParts(pass, joined.reshape([batch, -1]), weights, into)
+      if (joined !== null && inputToo) this.#backParts(pass, joined.reshape([batch, -1]), false, weights, into)
     })
   }
 
@@ -115,13 +120,23 @@ class TfjsNetwork extends CanonicalNetwork {
     return error
   }
 
-  /** Backpropagates through the layers of the observation's parts. `joined` is the gradient of their concatenated outputs. */
-  #backParts({ batch, parts }: Pass, joined: Tensor2D, weights: BySlice, into: BySlice): void {
-    let column = 0
-    for (const [i, { layers, outputSize }] of this.layout.parts.entries()) {
+  /** Whether the head `name` reads parts that the torso does not. */
+  #isPrivileged(name: string): boolean {
+    return name === 'value' && this.layout.parts.some(({ isCriticOnly }) => isCriticOnly)
+  }
+
+  /**
+   * Backpropagates through the layers of the critic's own parts, or of the others. `joined` ends in the gradient of their concatenated
+   * outputs. Returns the columns before those, or null if there are none.
+   */
+  #backParts({ batch, parts }: Pass, joined: Tensor2D, ofCritic: boolean, weights: BySlice, into: BySlice): Tensor | null {
+    let column = joined.shape[1]
+    for (const [i, { layers, outputSize, isCriticOnly = false }] of [...this.layout.parts.entries()].reverse()) {
+      if (isCriticOnly !== ofCritic) continue
+      column -= outputSize
       if (layers.length > 0) this.#backChain(layers, parts[i]!, joined.slice([0, column], [batch, outputSize]), false, weights, into)
-      column += outputSize
     }
+    return column === 0 ? null : joined.slice([0, 0], [batch, column])
   }
 
   /** Copies the pass's results to the output buffers. */

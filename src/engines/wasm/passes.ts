@@ -70,6 +70,7 @@ export class KernelPasses implements Critics {
   readonly batchStatistics: readonly Float32Array[]
   readonly #options: PassOptions
   readonly #inputSize: number
+  readonly #isCritic: boolean
   readonly #chunk: number
   readonly #forward: Pass
   /** The forward pass that reuses the batch normalisation statistics of the last `forward`. */
@@ -92,13 +93,15 @@ export class KernelPasses implements Critics {
   /**
    * `by` selects the input with respect to which `actionGradient` differentiates. With 'actions', that is a critic's action input, which
    * the caller writes to `actions`. With 'states', it is the whole input (a GRU's hidden states); `actionGradient` may then be repeated
-   * without a new forward pass, which is correct only without hidden layers. `inputs` is the input buffer of other passes, if these
+   * without a new forward pass, which is correct only without hidden layers. If parts of the observation precede the states, the caller
+   * writes the states to `actions` too. `inputs` is the input buffer of other passes, if these
    * passes share it.
    */
   constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null, inputs?: Float32Array) {
     const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
-    const width = by === 'actions' ? (layout.parts.at(-1)?.size ?? 0) : 0
+    this.#isCritic = by === 'actions'
+    const width = this.#isCritic || (by === 'states' && layout.parts.length > 1) ? (layout.parts.at(-1)?.size ?? 0) : 0
     const actions = width === 0 ? 0 : allocate(maxBatch * width * 4)
     this.actions = heap.floats(actions, maxBatch * width)
     this.#inputSize = layout.inputSize - width
@@ -173,7 +176,7 @@ export class KernelPasses implements Critics {
     this.#checkPaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
     const gradient = this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
-    if (this.actions.length > 0) this.#batch = 0
+    if (this.#isCritic) this.#batch = 0
     return gradient
   }
 

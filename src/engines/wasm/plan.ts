@@ -92,11 +92,18 @@ export class Planner {
   plan(by: Differentiated): Plan {
     const actions = by?.address ?? 0
     const { parts, torso, heads, vectors, inputSize } = this.#layout
+    const { ofTorso = [], ofCritic } = Object.groupBy(parts, ({ isCriticOnly }) => (isCriticOnly ? 'ofCritic' : 'ofTorso'))
+    const critic = ofCritic && heads.find(({ name }) => name === 'value')
+    const privileged = critic && this.#joined(ofCritic, actions)
     const input =
-      parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
+      parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(ofTorso, actions)
     const top = torso.reduce((value, layer) => this.#layer(layer, value), input)
     if (heads.length === 0) this.#reverse.push(this.#split([{ name: FEATURES, units: top.run }], top))
-    this.#allHeads(heads, top)
+    this.#allHeads(
+      heads.filter((head) => head !== critic),
+      top,
+    )
+    if (privileged) this.#allHeads([critic], this.#sideBySide(top, privileged))
     for (const { name, slice } of vectors) {
       const { output, gradient } = this.#output(name, slice.length, 1)
       const weights = this.#packing.flat([slice]) * 4
@@ -137,7 +144,8 @@ export class Planner {
 
   /** Plans the layers of the observation's parts, and concatenates their outputs. */
   #joined(parts: readonly Part[], actions: number): Value {
-    const observed = actions === 0 ? this.#layout.inputSize : parts.at(-1)!.offset
+    const last = this.#layout.parts.at(-1)!
+    const observed = actions === 0 ? this.#layout.inputSize : last.offset
     const size = parts.reduce((total, { outputSize }) => total + outputSize, 0)
     const joint = this.#matrices.value(1, size, 'linear')
     let column = 0
@@ -149,11 +157,20 @@ export class Planner {
     for (const part of parts) {
       if (encoded.has(part)) this.#join([], encoded.get(part)!, joint, column)
       else if (part.table === null) this.#join(part.layers, raw(part), joint, column)
-      else this.#tables.pool(part.table, raw(part), raw(parts.at(-1)!), joint, column)
+      else this.#tables.pool(part.table, raw(part), raw(last), joint, column)
       column += part.outputSize
     }
     this.#inputPartEntries = this.#reverse.length
     if (encoded.size === 0 && parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#rawConcatenation = joint
+    return joint
+  }
+
+  /** Concatenates two matrices. Its backward steps overwrite their gradients, so it must be planned after all their other readers. */
+  #sideBySide(left: Value, right: Value): Value {
+    const width = left.runs * left.run
+    const joint = this.#matrices.value(1, width + right.runs * right.run, 'linear')
+    this.#join([], left, joint, 0)
+    this.#join([], right, joint, width)
     return joint
   }
 

@@ -20,6 +20,8 @@ export class RecurrentPasses {
   readonly #inputs: KernelPasses
   readonly #states: KernelPasses
   readonly #heads: KernelPasses
+  /** The hidden states after all steps [maxBatch, N], where the heads read them. */
+  readonly #after: Float32Array
   /** The names of the heads to which tables add per-row outputs. `#inputs` computes those outputs, with the torso's output as context. */
   readonly #withRows: readonly string[]
   /**
@@ -45,7 +47,14 @@ export class RecurrentPasses {
     const heads = layout.heads.map((head) => ({ ...head, rows: [] }))
     const afterGru = { ...layout, inputSize: units, parts: [partOf(units)], torso: [], heads }
     this.#states = new KernelPasses(toGates(afterGru, cell.state), options, 'states')
-    this.#heads = new KernelPasses(afterGru, options, 'states')
+    const ofCritic = layout.parts.filter(({ isCriticOnly }) => isCriticOnly)
+    const { inputSize: offset } = layout
+    const besideObservations = { ...afterGru, inputSize: offset + units, parts: [...ofCritic, { ...partOf(units), offset }] }
+    this.#heads =
+      ofCritic.length === 0
+        ? new KernelPasses(afterGru, options, 'states')
+        : new KernelPasses(besideObservations, options, 'states', this.#inputs.inputs)
+    this.#after = ofCritic.length === 0 ? this.#heads.inputs : this.#heads.actions
     this.#gates = new Float32Array(maxBatch * GATES * units)
     this.#dStates = new Float32Array(maxBatch * 3 * units)
     this.#tanh = tanhOnKernels(maxBatch * 2 * units, options)
@@ -77,8 +86,8 @@ export class RecurrentPasses {
       gruStep(units, first, x, this.#states.output(TO_GATES), before, last, this.#gates, this.#tanh)
     }
     after?.set(last)
-    every?.set(this.#heads.inputs.subarray(0, batch * units))
-    this.#heads.forward(parameters, this.#heads.inputs.subarray(0, batch * units), batch)
+    every?.set(this.#after.subarray(0, batch * units))
+    this.#heads.forward(parameters, this.#headInputs(observations, batch), batch)
     for (const name of this.#withRows) {
       const [sum, ofRows] = [this.#heads.output(name), this.#inputs.output(name)]
       for (let i = 0; i < sum.length; i++) sum[i]! += ofRows[i]!
@@ -97,7 +106,7 @@ export class RecurrentPasses {
     const units = this.#units
     const sequences = this.#sequences
     const stateViews = this.#stateViews(sequences)
-    this.#heads.backward(parameters, this.#heads.inputs.subarray(0, batch * units), batch, gradient)
+    this.#heads.backward(parameters, this.#headInputs(observations, batch), batch, gradient)
     const fromHeads = this.#heads.actionGradient(parameters, batch)
     const dInputs = this.#inputs.outputGradient(TO_GATES)
     const dStates = this.#dStates
@@ -121,6 +130,11 @@ export class RecurrentPasses {
     this.#inputs.backward(parameters, observations, batch, gradient)
   }
 
+  /** The states, or the observations if the critic has parts of its own in them. */
+  #headInputs(observations: Float32Array, batch: number): Float32Array {
+    return this.#after === this.#heads.inputs ? this.#after.subarray(0, batch * this.#units) : observations
+  }
+
   /** Views of each time step's states inside the passes' input buffers, so that the passes read them without a copy. */
   #stateViews(sequences: number) {
     const known = this.#steps.get(sequences)
@@ -128,7 +142,7 @@ export class RecurrentPasses {
     const size = sequences * this.#units
     const views = (all: Float32Array) =>
       Array.from({ length: Math.floor(all.length / size) }, (_, t) => all.subarray(t * size, (t + 1) * size))
-    const made = { before: views(this.#states.inputs), after: views(this.#heads.inputs) }
+    const made = { before: views(this.#states.inputs), after: views(this.#after) }
     this.#steps.set(sequences, made)
     return made
   }

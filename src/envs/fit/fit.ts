@@ -82,8 +82,9 @@ function ofOption(name: string, ofTraining: StatedEnvironment, ofHere: StatedEnv
 
 function ofSpaces(trained: StatedSpaces, here: StatedSpaces): Difference[] {
   const given = ({ masked }: StatedSpaces) => (masked ? 'given' : null)
+  const seen = here.observation.filter(([name]) => !trained.criticOnly?.includes(name.split('[]')[0]!))
   const found = [
-    ...ofParts(trained.observation, here.observation),
+    ...ofParts(trained.observation, seen),
     ...ofParts(trained.action, here.action),
     ...changed(trained.masked ? 'misfit' : 'more masks', 'the action mask is', given(trained), given(here)),
   ]

@@ -6,12 +6,12 @@
 import type { Options } from '../options.ts'
 import { INTEGER_FORMS } from './integers.ts'
 import { OFFSETS } from './offsets.ts'
-import { PART_ORDER } from './order.ts'
+import { PART_ORDER, PARTS_LEFT_OUT } from './order.ts'
 
 /** Keeps the infinite action bounds that Gymnasium's ClipAction declares (upgrade-bounds.ts, and clipped.py in the bridge). */
 export const DECLARED_BOUNDS = 'declared bounds'
 
-export const FIT_OPTIONS: readonly string[] = [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS, OFFSETS]
+export const FIT_OPTIONS: readonly string[] = [PART_ORDER, PARTS_LEFT_OUT, INTEGER_FORMS, DECLARED_BOUNDS, OFFSETS]
 
 export function withoutFitOptions(options: Options): Options {
   const rest = { ...options }

@@ -1,4 +1,4 @@
-/** Flattens the parts of a Dict in the order that a policy was trained with. grapevine_bridge/order.py does the same. */
+/** Flattens only the parts that a policy reads, in the order that it was trained with. grapevine_bridge/order.py does the same. */
 import type { Offsets } from '../../ports/files.ts'
 import type { DeclaredSpace, OwnEnvironment } from '../module/declared.ts'
 
@@ -8,17 +8,33 @@ import type { DeclaredSpace, OwnEnvironment } from '../module/declared.ts'
  */
 export const PART_ORDER = 'part order'
 
+/** The internal option that lists the parts of an observation that are not read, because only a policy's critics read them. */
+export const PARTS_LEFT_OUT = 'parts left out'
+
 export type OwnSpaces = Pick<OwnEnvironment, 'observationSpace' | 'actionSpace'> & { readonly offsets?: Offsets }
 
 /**
- * Sorts the keys of the Dict spaces in `own` by `order`, a list of part names. If `order` is given, the spaces must already have been
+ * Applies the options PARTS_LEFT_OUT and PART_ORDER to the spaces in `own`. If either is given, the spaces must already have been
  * validated.
  */
-export function spacesInOrder(own: OwnSpaces, order: readonly string[] | undefined): OwnSpaces {
-  if (order === undefined) return own
+export function spacesInOrder(own: OwnSpaces, options: Readonly<Record<string, unknown>>): OwnSpaces {
+  const [order, leftOut] = [options[PART_ORDER], options[PARTS_LEFT_OUT]] as (readonly string[] | undefined)[]
+  if (order === undefined && leftOut === undefined) return own
+  const one = (space: DeclaredSpace, name: string) => inOrder(without(space, name, leftOut ?? []) ?? space, name, order ?? [])
   const each = (spaces: OwnSpaces['actionSpace'], name: string) =>
-    'kind' in spaces ? inOrder(spaces, name, order) : spaces.map((space) => inOrder(space, name, order))
+    'kind' in spaces ? one(spaces, name) : spaces.map((space) => one(space, name))
   return { observationSpace: each(own.observationSpace, 'observation'), actionSpace: each(own.actionSpace, 'action') }
+}
+
+/** Null if nothing is left. A Tuple keeps a hole for each part that it loses before its last, so that the others keep their indices. */
+function without(space: DeclaredSpace, name: string, leftOut: readonly string[]): DeclaredSpace | null {
+  if (leftOut.includes(name)) return null
+  if (space.kind !== 'dict' && space.kind !== 'tuple') return space
+  const kept = Object.entries(space.spaces).flatMap(([key, part]) => {
+    const rest = without(part, `${name}.${key}`, leftOut)
+    return rest === null ? [] : [[key, rest] as const]
+  })
+  return kept.length === 0 ? null : { ...space, spaces: Object.assign(space.kind === 'tuple' ? [] : {}, Object.fromEntries(kept)) as never }
 }
 
 function inOrder(space: DeclaredSpace, name: string, order: readonly string[]): DeclaredSpace {

@@ -16,7 +16,7 @@ import { describedVector } from './described.ts'
 import { formsOf, integerParts } from './integers.ts'
 import { OFFSETS, offsetsIn } from './offsets.ts'
 import { withoutFitOptions } from './options.ts'
-import { PART_ORDER } from './order.ts'
+import { PART_ORDER, PARTS_LEFT_OUT } from './order.ts'
 import { withTrainedBounds } from './upgrade-bounds.ts'
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
@@ -39,8 +39,12 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
   return lookedOnce(probed, spec, options, () => {
     const vector = describedVector(id, withoutTrials(options))
     const { maxEpisodeSteps: timeLimit = spec.maxEpisodeSteps } = options
+    const parts = partsOfRoles(spec.storedSpaces ?? declaredSpacesOf(id, options, vector) ?? [])
+    const leftOut = (options[PARTS_LEFT_OUT] ?? []) as readonly string[]
     const spaces = {
-      ...partsOfRoles(spec.storedSpaces ?? declaredSpacesOf(id, options, vector) ?? []),
+      ...parts,
+      // A Tuple has an empty Box in the place of a part that is left out.
+      observation: parts.observation.filter(([name]) => !leftOut.some((other) => `${other}.`.startsWith(`${name}.`))),
       masked: vector.actionMasks !== undefined,
       timeLimit: timeLimit as number | null,
       // Each distinct range is listed once, so that the text does not depend on the padded length of a Sequence.
@@ -67,11 +71,15 @@ export function trainedEnvironment(
 }
 
 /**
- * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order, its observations get the
+ * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order and without those of the critics, its observations get the
  * same offsets, and its actions are read in the same way. Masked actions keep their order, because a flat action mask has no names.
  */
 export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
-  const options = withTrainedBounds(trained, id, { ...withoutFitOptions(given), ...(trained?.offsets && { [OFFSETS]: trained.offsets }) })
+  const options = withTrainedBounds(trained, id, {
+    ...withoutFitOptions(given),
+    ...(trained?.offsets && { [OFFSETS]: trained.offsets }),
+    ...(trained?.criticOnly && { [PARTS_LEFT_OUT]: trained.criticOnly }),
+  })
   if (trained === undefined || !(hasParts(trained) || trained.integers) || sourceOf(id).kind === 'program') return options
   const here = probeSpaces(id, options).spaces
   const order = (['observation', 'action'] as const).flatMap((side) => {

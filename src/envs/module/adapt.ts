@@ -4,14 +4,15 @@
  * what to fix.
  */
 
-import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { Team } from '../agents/team.ts'
-import { type OwnSpaces, spacesInOrder } from '../fit/order.ts'
+import { offsetsIn } from '../fit/offsets.ts'
+import { type OwnSpaces, PARTS_LEFT_OUT, spacesInOrder } from '../fit/order.ts'
 import { encodeGoalInfo } from '../goals/infos.ts'
 import { rewardsOf } from '../goals/module.ts'
 import { requireSequence } from '../max-rows.ts'
 import { packArrays } from '../memory.ts'
+import type { Options } from '../options.ts'
 import type { Ahead, BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { type ActionForm, actionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
@@ -25,28 +26,21 @@ type Info = Readonly<Record<string, unknown>>
 
 /**
  * `made` is whatever the user's factory returned. `players` is the number of players that the registry entry states (2 for a turn-based
- * game); null forces a single-player environment. `maxRows` is the padded length of Sequence observations, and `order` lists the parts of
- * Dict spaces in the order in which to flatten them. Throws the error `environment` if `made` is not an environment, and `space` for an
+ * game); null forces a single-player environment. `maxRows` is the padded length of Sequence observations, and `options` may say how the spaces
+ * are flattened (fit/options.ts). Throws the error `environment` if `made` is not an environment, and `space` for an
  * invalid space.
  */
-export function adaptEnvironment(
-  made: unknown,
-  id: string,
-  players?: number | null,
-  maxRows?: number,
-  order?: readonly string[],
-  offsets: Offsets = [],
-): Environment {
+export function adaptEnvironment(made: unknown, id: string, players?: number | null, maxRows?: number, options: Options = {}): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const declared = players === null || (players ?? 1) > 1 ? players : own.players
-  const { observationSpace, actionSpace } = spacesInOrder(own, order)
-  const spaces = { observationSpace, actionSpace, offsets }
+  const { observationSpace, actionSpace } = spacesInOrder(own, options)
+  const spaces = { observationSpace, actionSpace, offsets: offsetsIn(options) }
   const adapted =
     agents === 1
       ? new Adapted(own, spaces, declared === 2 && !namesMovers(own, id) ? 1 : declared, maxRows)
       : new Team(own, spaces, agents, maxRows)
-  requireSequence(id, maxRows, adapted.observationSpace)
+  if (!(PARTS_LEFT_OUT in options)) requireSequence(id, maxRows, adapted.observationSpace)
   return Object.assign(
     adapted,
     saveState === undefined ? {} : { saveState: () => adapted.save(saveState.call(own)) },

@@ -5,9 +5,7 @@
 
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
-import { offsetsIn } from '../fit/offsets.ts'
 import { withoutFitOptions } from '../fit/options.ts'
-import { PART_ORDER } from '../fit/order.ts'
 import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../life/instances.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
@@ -67,8 +65,7 @@ export function ownInstance(id: string, options: Options, make: (options: Option
       id,
       isOneAgent === true ? null : players,
       maxRows,
-      options[PART_ORDER] as string[] | undefined,
-      offsetsIn(options),
+      options,
     ),
   )
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]

@@ -49,7 +49,8 @@ function entriesOf(observed: Declaration, acted: Declaration): DeclaredSpaces[] 
 
 function stored(space: DeclaredSpace): StoredSpace {
   if (space.kind === 'dict') return { kind: 'Dict', keys: Object.keys(space.spaces), parts: Object.values(space.spaces).map(stored) }
-  if (space.kind === 'tuple') return { kind: 'Tuple', parts: space.spaces.map(stored) }
+  if (space.kind === 'tuple')
+    return { kind: 'Tuple', parts: Array.from(space.spaces, (part) => (part ? stored(part) : { kind: 'Box', shape: [0] })) }
   if (space.kind === 'sequence') return { kind: 'Sequence', parts: [stored(space.space)] }
   const leaf = leavesOf(space, 'space')[0]!
   if (leaf.kind === 'numbers') return { kind: 'Box', shape: leaf.shape, image: isImage(leaf) }

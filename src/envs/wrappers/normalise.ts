@@ -23,17 +23,18 @@ export const MOST_MEAN_RETURN = 5
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
  * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed. An input
  * that has never varied in the statistics becomes 0, whatever its current value is. The statistics are exact, except that they leave out
- * the rows that screenOutliers marks as `suspect`.
+ * the rows that screenOutliers marks as `suspect`. With `forCritics`, only the critics' own parts are normalised.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared, suspect }: WrapContext): Layer {
-  const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
+  const { clip, epsilon, forCritics } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8, forCritics: 0 })
   requirePositive('normaliseObservations', { clip, epsilon })
   const { count } = inner
   const { observationSpace } = inner
   const width = sizeOf(observationSpace)
-  const spans = normalisedSpans(observationSpace)
+  const spans = normalisedSpans(observationSpace).filter(({ isCriticOnly }) => isCriticOnly || !forCritics)
   const size = sampleSize(spans)
   const hasTables = spans.some(({ rows }) => rows !== undefined)
+  const isWholeRow = size === width && !hasTables && !spans.some(({ isCriticOnly }) => isCriticOnly)
   const ofTable = spans.flatMap((span) => Array<boolean>(sampleSize([span])).fill(span.rows !== undefined))
   const moments = shared[0] ?? new RunningMoments(size)
   const mean = new Float64Array(size)
@@ -49,7 +50,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   /** Adds the rows whose flag is 1 to the statistics, unless they are suspect. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
-    if (flags === null && size === width && !hasTables && !suspect?.includes(1)) moments.add(observations, count)
+    if (flags === null && isWholeRow && !suspect?.includes(1)) moments.add(observations, count)
     else {
       for (let row = 0; row < count; row++) {
         if ((flags !== null && flags[row] !== 1) || suspect?.[row] === 1) continue

@@ -2,7 +2,7 @@
  * The wrapper scalePictures: scales images from their bounds, usually 0 to 255, to [0, 1]. Other parts of the observation are unchanged.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { refuseOptions } from '../options.ts'
+import { readOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
@@ -25,9 +25,9 @@ export function brightnesses(space: BoxSpace): readonly Brightness[] {
     .filter(({ low, high }) => Number.isFinite(low) && Number.isFinite(high) && low < high)
 }
 
-/** Maps each image linearly from its bounds to [0, 1]. */
+/** Maps each image linearly from its bounds to [0, 1]. The option `forCritics` says that a policy has none of these images. */
 export function scalePictures(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>): Layer {
-  refuseOptions('scalePictures', options)
+  readOptions('scalePictures', options, { forCritics: 0 })
   const { observationSpace } = inner
   const pictures = brightnesses(observationSpace)
   if (pictures.length === 0)

@@ -188,7 +188,9 @@ export class Ranges {
     const excursion = this.#excursionOf(row, i)
     const [far, { jump, farthest }] = [distanceFrom(excursion, value) / this.#widthOf(excursion), excursion]
     const knowsRanges = this.#clock.steps[0]! > OCCASION.steps
-    if (knowsRanges && distanceFrom(excursion, value) > SUSPECT_RANGES * exactWidthOf(excursion)) this.#suspect[row] = 1
+    const isSuspect = knowsRanges && distanceFrom(excursion, value) > SUSPECT_RANGES * exactWidthOf(excursion)
+    // A part that the actor does not read must not decide which observations enter the actor's statistics.
+    if (isSuspect && !this.#spans.findLast(({ from }) => from <= element)!.isCriticOnly) this.#suspect[row] = 1
     const isFar = far > JUMP.ranges && knowsRanges
     const isJump = isFar && (jump === 0 || (farthest < JUMP.near && far > JUMP.sudden * farthest))
     excursion.farthest = Math.max(farthest, far)

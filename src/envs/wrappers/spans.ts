@@ -19,6 +19,7 @@ export interface Span {
   readonly shape: readonly number[]
   /** Set for a table that has statistics for each column. */
   readonly rows?: Rows
+  readonly isCriticOnly?: true
 }
 
 /** One span per part, in order. A space without parts is one vector with the space's shape. */
@@ -29,7 +30,7 @@ export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
     const size = part.shape.reduce((product, length) => product * length, 1)
     const [[most = 0, width = 0], isSequence] = [part.axes ?? [], part.isSequence === true]
     const rows = (isSequence || part.table === 'byColumn') && { rows: { most, columns: width - Number(isSequence), isSequence } }
-    const span = { kind: part.kind, from, size, shape: part.shape, ...rows }
+    const span = { kind: part.kind, from, size, shape: part.shape, ...rows, ...(part.isCriticOnly && { isCriticOnly: true as const }) }
     from += size
     return span
   })
@@ -62,6 +63,7 @@ export function openVectors(space: BoxSpace): readonly Span[] {
 /**
  * The spans that normaliseObservations normalises: the `openVectors` of an observation with several parts, if there are any, and otherwise
  * the whole observation. The last actions have the policy's scale already, and do not count as a part.
+ * The critics' own parts come last, so that the actor's statistics are the first of the run's.
  */
 export function normalisedSpans(space: BoxSpace): readonly Span[] {
   if (space.parts?.at(-1)?.isAction) {
@@ -69,6 +71,6 @@ export function normalisedSpans(space: BoxSpace): readonly Span[] {
     return normalisedSpans({ ...space, shape: [from], low: space.low.subarray(0, from), parts: space.parts.slice(0, -1) })
   }
   const [all, open] = [spansOf(space), openVectors(space)]
-  if (all.length > 1 && open.length > 0) return open
+  if (all.length > 1 && open.length > 0) return open.toSorted((a, b) => Number(a.isCriticOnly ?? 0) - Number(b.isCriticOnly ?? 0))
   return all.some(({ rows }) => rows !== undefined) ? all : [{ kind: 'vector', from: 0, size: space.low.length, shape: space.shape }]
 }

@@ -11,7 +11,7 @@ import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { boundActions, clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'
-import { markCriticOnly } from './critic-only.ts'
+import { asOnlyPart, markCriticOnly } from './critic-only.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { penaliseFaults } from './fault-penalty.ts'
 import { asGrid } from './grid.ts'
@@ -54,6 +54,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   table: asTable,
   copyPart,
   criticOnly: markCriticOnly,
+  onlyPart: asOnlyPart,
   openBounds,
   clipAction: clipActions,
   boundAction: boundActions,

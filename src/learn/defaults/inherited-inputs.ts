@@ -10,6 +10,7 @@ import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { UNBOUNDED } from '../../envs/wrappers/actions.ts'
+import { criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
 import { type Moments, noMoments } from '../../envs/wrappers/moments.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
@@ -19,8 +20,10 @@ import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { hasTables } from '../networks/tables.ts'
 import type { Task } from '../task.ts'
+import { criticOnlyMarks, withMarks } from './critic-only.ts'
 import { actionsIn, framesIn, mostFramesIn, suitedFrames, USUAL_FRAMES, unstackedSpace, withHistory, withStack } from './history.ts'
 import { OF_OBSERVATIONS } from './inherited.ts'
+import { withCriticParts } from './inherited-actor.ts'
 import { type Labelled, type Rewired, rewired } from './inherited-layers.ts'
 import { type MatchedParts, matchedParts } from './matched-parts.ts'
 import { normalisationOf } from './normalisers.ts'
@@ -56,12 +59,19 @@ interface Fitted {
 /** Returns null if the parts and their history are those of training, or cannot be matched, as with tables and custom models. */
 export function withPartsOf(weights: InitialWeights, run: Task): Fitted | null {
   const { architecture: source, environment } = weights
-  if (!source || !environment?.spaces || source.network.own !== undefined || hasTables(source.network)) return null
+  if (!source || !environment?.spaces || source.network.own !== undefined) return null
+  if (hasTables(source.network)) {
+    const whole = withCriticParts(weights, run)
+    return whole && { weights: whole, note: 'The actor keeps its inputs, and the critic gets its own parts back.' }
+  }
   const { environment: id, environmentOptions: options, survey } = run
   if (sourceOf(id).kind === 'program' || hasTrials(options)) return null
   const here = { inner: describedVector(id, options), spaces: probeSpaces(id, options).spaces, survey }
   const matched = matchedParts(environment.spaces.observation, here.spaces.observation, here.inner.observationSpace)
-  if (matched === null || (matched.isSame && run.frameStack === undefined && run.actionHistory === undefined)) return null
+  const marks = criticOnlyMarks(run)
+  const [hid, hides] = [source.wrappers, marks].map((wrappers) => criticOnlyParts(wrappers).map(({ part }) => part))
+  const isSame = matched?.isSame === true && String(hid) === String(hides)
+  if (matched === null || (isSame && run.frameStack === undefined && run.actionHistory === undefined)) return null
   const byWrapper = normalisersByWrapper(source.wrappers, weights.normalisers)
   const [known] = byWrapper[source.wrappers.findIndex(isNormaliser)] ?? []
   const before = matched.trainedSpaces
@@ -72,11 +82,11 @@ export function withPartsOf(weights: InitialWeights, run: Task): Fitted | null {
     .find((reading) => fits(reading, source.network.input, known))
   if (before === undefined) return null
   const after = withChosenHistory(
-    matched.isSame ? { ...before, offsets: here.spaces.offsets ?? [] } : readingHere(before, matched, here, run),
+    isSame ? { ...before, offsets: here.spaces.offsets ?? [] } : readingHere(before, matched, here, run),
     source,
     run,
   )
-  if (matched.isSame && String(labelled(before).labels) === String(labelled(after).labels)) return null
+  if (isSame && String(labelled(before).labels) === String(labelled(after).labels)) return null
   const layers = rewired(source.network, weights.tensors, labelled(before), labelled(after))
   const [old, all] = [normalisedInputs(before), normalisedInputs(after)]
   const wasScaled = (id: string) => old.some(({ part }) => part === id)
@@ -89,7 +99,7 @@ export function withPartsOf(weights: InitialWeights, run: Task): Fitted | null {
   const architecture = { ...source, network: layers.network, wrappers: after.wrappers }
   return {
     weights: { ...weights, architecture, tensors: layers.tensors, normalisers: weights.normalisers.length > 0 ? normalisers : [] },
-    note: noteOf(matched, layers.resized),
+    note: noteOf(matched, layers.resized, hid!, hides!),
   }
 }
 
@@ -120,6 +130,7 @@ function readingHere(before: Reading, { sources, names }: MatchedParts, { inner,
   const ids = sources.map((source, at) => before.ids[source] ?? `new ${names[at]}`)
   const moved = before.wrappers.flatMap((wrapper) => {
     if (wrapper.id === 'frameStack') return { id: wrapper.id, options: { frames: 1 } }
+    if (wrapper.id === 'criticOnly' || wrapper.id === 'onlyPart') return []
     if (wrapper.id !== 'grid' && wrapper.id !== 'openBounds') return wrapper
     const part = sources.indexOf(Number(wrapper.options.part ?? 0))
     return part < 0 ? [] : { ...wrapper, options: { ...wrapper.options, part } }
@@ -140,18 +151,20 @@ function readingHere(before: Reading, { sources, names }: MatchedParts, { inner,
   }
   const addedAs = (id: string) => (needs[id] && !has(id) ? WRAPPERS.filter((wrapper) => wrapper.id === id) : [])
   const kept = moved.filter(({ id }) => needs[id] ?? true)
-  const unstacked = [...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept]
+  const unstacked = [...criticOnlyMarks(run), ...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept]
   // A part keeps its frames. A new one gets as many as the others have, or those of a first camera.
   const [trained, most] = [framesIn(before.wrappers, unstackedSpace(before.wrappers, before.inner)), mostFramesIn(before.wrappers)]
   const seen = unstackedSpace(unstacked, inner)
   const ofNew = suitedFrames(seen, most === 1 && !hadImages && needsFrames(seen, survey?.contents ?? []) ? USUAL_FRAMES : most, run, true)
-  const frames = sources.map((source, at) => trained[source] ?? ofNew[at]!)
+  const frames = sources.map((source, at) => (seen.parts?.[at]?.isCriticOnly ? 1 : (trained[source] ?? ofNew[at]!)))
   return { inner, wrappers: withStack(unstacked, inner, frames, actionsIn(before.wrappers)), ids, offsets: spaces.offsets ?? [] }
 }
 
 /** Gives `reading` the history that the user chose for the run, with the wrappers in the order that the run will have. */
 function withChosenHistory(reading: Reading, source: Architecture, run: Task): Reading {
-  const wrappers = withHistory(reading.wrappers, { ...run, source: { ...source, wrappers: reading.wrappers } }, reading.inner)
+  const marks = criticOnlyMarks(run)
+  const stacked = withHistory(reading.wrappers, { ...run, source: { ...source, wrappers: reading.wrappers } }, reading.inner)
+  const wrappers = withMarks(stacked, marks, reading.inner)
   const isLate = normalisationOf(run.algorithm, run.hyperparameters) === 'deferred'
   return { ...reading, wrappers: isLate ? scaledLate(wrappers) : wrappers }
 }
@@ -213,8 +226,15 @@ function movedMoments(known: Moments, old: ReturnType<typeof normalisedInputs>, 
   return { count: known.count, mean, m2 }
 }
 
-function noteOf({ names, trainedNames, sources }: MatchedParts, resized: Rewired['resized']): string {
+/** `hid` and `hides` are the indices of the critics' own parts in training and here. */
+function noteOf({ names, trainedNames, sources }: MatchedParts, resized: Rewired['resized'], hid: number[], hides: number[]): string {
   const clauses = [
+    ...sources.flatMap((source, at) => {
+      if (source < 0 || hid.includes(source) === hides.includes(at)) return []
+      return hides.includes(at)
+        ? `only the critic reads ${names[at]} now, so the policy may act differently`
+        : `the actor reads ${names[at]} now, beginning with weights of zero`
+    }),
     ...names.flatMap((name, at) => {
       const before = trainedNames[sources[at]!]
       return before === undefined
@@ -223,7 +243,9 @@ function noteOf({ names, trainedNames, sources }: MatchedParts, resized: Rewired
           ? []
           : `${name} takes the weights of ${before}`
     }),
-    ...trainedNames.flatMap((name, at) => (sources.includes(at) ? [] : `${name} is gone, so the policy may act differently`)),
+    ...trainedNames.flatMap((name, at) =>
+      sources.includes(at) ? [] : `${name} is gone, so the ${hid.includes(at) ? 'critic must adapt' : 'policy may act differently'}`,
+    ),
     ...resized.map(({ id, hasGrown }) =>
       hasGrown ? `${id} gains frames, which begin with weights of zero` : `${id} loses frames, so the policy may act differently`,
     ),

@@ -4,7 +4,7 @@
  */
 import { encoderLength } from '../../engines/layout/encoder.ts'
 import { type Layer, slicesOf } from '../../engines/layout/layers.ts'
-import { layout, type NetworkLayout } from '../../engines/layout/layout.ts'
+import { layout, type NetworkLayout, type Part } from '../../engines/layout/layout.ts'
 import type { BoxSpace } from '../../envs/types.ts'
 import { spansOf } from '../../envs/wrappers/spans.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
@@ -36,7 +36,7 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
   const moved = { ...tensors }
   for (const [from, to] of [[was, is], ...(was.critics ? [[was.critics, is.critics!] as const] : [])] as const) {
     const [old, now] = [inputStage(from, before, source), inputStage(to, after, source)]
-    if ([...old.readers, ...now.readers].some(({ kind }) => kind !== 'dense')) return null
+    if ([...old.readers, ...now.readers].some(({ layer }) => layer.kind !== 'dense')) return null
     // Layers are numbered, so those that stay in the torso get other names when an image's layers leave it.
     const chains = [...now.images].map(([id, layers]) => [old.images.get(id) ?? [], layers] as const)
     for (const [earlier, layers] of [...chains, [old.rest, now.rest] as const]) {
@@ -46,11 +46,12 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
         else moved[name] = withChannels(tensors[trained[i].name]!, shape)
       }
     }
-    const rows = new Map(old.features.map((label, row) => [label, row]))
-    for (const { name, shape } of now.readers.map((layer) => slicesOf([layer])[0]!)) {
+    for (const [i, { layer, features }] of now.readers.entries()) {
+      const rows = new Map(old.readers[i]!.features.map((label, row) => [label, row]))
+      const { name, shape } = slicesOf([layer])[0]!
       const [kernel, units] = [moved[name]?.data as Float32Array, shape[1]!]
       const data = new Float32Array(product(shape))
-      for (const [row, label] of now.features.entries())
+      for (const [row, label] of features.entries())
         if (rows.has(label)) data.set(kernel.subarray(rows.get(label)! * units, (rows.get(label)! + 1) * units), row * units)
       moved[name] = { shape, data }
     }
@@ -131,19 +132,28 @@ function withIds(parts: readonly PartSpec[], input: Labelled): [id: string | und
   })
 }
 
-/** Each image's own layers, a label for each value that the parts give together, the layers that read those values, and the rest of the torso. */
+/** Each image's own layers, the layers that read the parts' outputs with a label for each of their inputs, and the rest of the torso. */
 function inputStage({ parts, torso, memory, heads, inputSize }: NetworkLayout, input: Labelled, source: NetworkSpec) {
   const seeing = imageLayersIn(torso, source)
-  const readers = torso.length > seeing ? [torso[seeing]!] : memory ? [memory.input] : heads.map(({ layers }) => layers[0]!)
-  const whole = { offset: 0, size: inputSize, layers: torso.slice(0, seeing), outputSize: slicesOf(readers)[0]!.shape[0]! }
+  const shared = torso[seeing] ?? memory?.input
+  const inputsOf = (layer: Layer): number => slicesOf([layer])[0]!.shape[0]!
+  const whole = { offset: 0, size: inputSize, layers: torso.slice(0, seeing), outputSize: inputsOf(shared ?? heads[0]!.layers[0]!) }
   const images = new Map<string, readonly Layer[]>()
-  const features = (parts.length > 0 ? parts : [whole]).flatMap((part) => {
+  const featuresOf = (part: Part | typeof whole): string[] => {
     const { offset, size, layers, outputSize } = part
     // A critic's last part is the action.
     if (layers.length === 0 && !('encoder' in part))
       return Array.from({ length: size }, (_, i) => input.labels[offset + i] ?? `#action ${i}`)
     images.set(idAt(input, offset)!, layers)
     return Array.from({ length: outputSize }, (_, i) => `#feature ${i} of ${idAt(input, offset)}`)
+  }
+  const features = (parts.length > 0 ? parts.filter(({ isCriticOnly }) => !isCriticOnly) : [whole]).flatMap(featuresOf)
+  const ofCritic = parts.filter(({ isCriticOnly }) => isCriticOnly).flatMap(featuresOf)
+  const ofHeads = heads.flatMap(({ name, layers: [layer] }) => {
+    const own = name === 'value' ? ofCritic : []
+    if (shared && name !== 'value') return []
+    const top = shared ? Array.from({ length: inputsOf(layer!) - own.length }, (_, i) => `#top ${i}`) : features
+    return { layer: layer!, features: [...top, ...own] }
   })
-  return { images, features, readers, rest: torso.slice(seeing) }
+  return { images, readers: [...(shared ? [{ layer: shared, features }] : []), ...ofHeads], rest: torso.slice(seeing) }
 }

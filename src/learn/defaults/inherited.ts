@@ -12,10 +12,12 @@ import { spacesFault } from '../networks/fit.ts'
 import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
+import { hiddenRanges } from './critic-only.ts'
 import { mostFramesIn, OF_ACTIONS } from './history.ts'
 
 export const OF_OBSERVATIONS = [
   'criticOnly',
+  'onlyPart',
   'openBounds',
   'table',
   'copyPart',
@@ -84,9 +86,13 @@ export function inheritedNetwork(trained: NetworkSpec, planned: NetworkSpec, cho
   const isDense = (network: NetworkSpec) => network.parts === undefined && !isConvolutional(network)
   // Dense layers fit an input of any size. Convolutions and tables need the input that they were trained on.
   const fitsInput = (isSameInput && hasTables(source) === hasTables(planned)) || (isDense(source) && isDense(planned))
+  const hidden = hiddenRanges(planned)
+  if (String(hiddenRanges(source)) !== String(hidden)) return planned
   if (source.own !== undefined || !fitsInput || familyOf(source) !== familyOf(planned) || !hasLayers(source, chosen)) return planned
   const heads = planned.heads.map((head) => {
     const same = source.heads.find(({ name }) => name === head.name)
+    // A critic with parts of its own needs hidden layers.
+    if (head.name === 'value' && hidden.length > 0 && !same?.layers.length) return head
     return { ...head, layers: (same ?? source.heads[0]!).layers, gain: (same ?? head).gain }
   })
   const vectors = planned.vectors.map(

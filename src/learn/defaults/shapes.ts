@@ -88,6 +88,8 @@ export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: O
   }
   for (const array of candidatesIn(space, seen).filter(({ isImage, hasChannels }) => !isImage && !hasChannels)) {
     const { part, height, width } = array
+    // A critic reads its own Box as a vector, which suits any contents and needs no copy.
+    if (layout === undefined && space.parts?.[part]?.isCriticOnly) continue
     const isGuess = layout === undefined && parts + 2 < MAX_NETWORK_PARTS
     const mayHaveRows = layout === 'table' || isLikeTable(array, actions, seen[part]?.isWindow)
     const mayHaveColumns = width >= LEAST_COLUMNS_TO_TRANSPOSE && linesUp(actions, width) && !(height > width && linesUp(actions, height))
@@ -130,7 +132,8 @@ export function besideGrids(plan: NetworkPlan, { parts = [] }: BoxSpace): Networ
 export function needsFrames(space: BoxSpace, seen: Seen): boolean {
   const { parts = [] } = space
   return parts.some(
-    ({ kind, shape, isGrid }, i) => kind === 'picture' && !isGrid && shape[2]! <= CAMERA_CHANNELS && !seen[i]?.hasUnrelatedFrames,
+    ({ kind, shape, isGrid, isCriticOnly }, i) =>
+      kind === 'picture' && !isGrid && !isCriticOnly && shape[2]! <= CAMERA_CHANNELS && !seen[i]?.hasUnrelatedFrames,
   )
 }
 

@@ -90,7 +90,7 @@ export class EpisodeRunner {
     // observation is padded to.
     const [, , ofHorizon] = this.environment.values?.moments ?? []
     for (const [i, moments] of this.environment.moments.entries())
-      moments.setOwn(normalisers[i]?.count && moments !== ofHorizon ? normalisers[i] : noMoments(moments.size))
+      moments.setOwn(normalisers[i]?.count && moments !== ofHorizon ? leading(normalisers[i], moments.size) : noMoments(moments.size))
   }
 
   /** Begins new episodes in all rows. `seed` is as in `VectorEnvironment.reset`. */
@@ -177,6 +177,11 @@ export class EpisodeRunner {
     this.environment.close()
     this.network.dispose()
   }
+}
+
+/** An actor that plays without its critics' parts has the first `size` statistics of the run. */
+function leading({ count, mean, m2 }: Moments, size: number): Moments {
+  return { count, mean: mean.subarray(0, size), m2: m2.subarray(0, size) }
 }
 
 /** The head of value-based algorithms, which takes the action with the largest `advantage`. */

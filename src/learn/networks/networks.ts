@@ -34,6 +34,9 @@ export interface NetworkPlan {
   readonly critics?: { readonly batchNorm: boolean; readonly logTemperature: number }
 }
 
+/** The hidden layers of a value head that has parts of its own and would have no hidden layer, and so be linear in those parts. */
+export const PRIVILEGED_CRITIC: readonly LayerSpec[] = [64, 64].map((units) => ({ kind: 'dense', units, activation: 'tanh' }))
+
 /**
  * Policy and value heads for actor-critic algorithms. The outputs are `logits` for discrete actions, `mean` and the vector `logStd` for
  * continuous ones, and `value`.
@@ -43,10 +46,11 @@ export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace
   const policy = policyOutputs(actionSpace, [...plan.torso.slice(shared), ...plan.head], plan.logStd)
   const input = networkInput(observationSpace, plan.torso.slice(0, shared), plan.pictures)
   const heads = policy.heads.map((head) => withRows(head, input.parts, actionSpace))
+  const critic = plan.head.length === 0 && input.parts?.some(({ isCriticOnly }) => isCriticOnly) ? PRIVILEGED_CRITIC : plan.head
   return {
     ...input,
     ...(plan.memory === undefined ? {} : { memory: plan.memory }),
-    heads: [...heads, { name: 'value', layers: plan.critic ?? plan.head, size: 1, gain: plan.valueGain ?? 1 }],
+    heads: [...heads, { name: 'value', layers: plan.critic ?? critic, size: 1, gain: plan.valueGain ?? 1 }],
     vectors: policy.vectors,
   }
 }

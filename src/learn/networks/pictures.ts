@@ -98,9 +98,9 @@ export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
 
 /** The actor's `parts` as SAC's critics read them: a camera's image through the actor's encoder, and the rest through their own layers. */
 export function sharingCameras(parts: readonly PartSpec[], space: BoxSpace): readonly PartSpec[] {
-  const cameras = spansOf(space).filter((_, i) => space.parts !== undefined && isCamera(space.parts[i]!))
+  const cameras = spansOf(space).filter(({ isCriticOnly }, i) => !isCriticOnly && space.parts !== undefined && isCamera(space.parts[i]!))
   let end = 0
-  return parts.map((part) => {
+  return parts.map(({ isCriticOnly: _, ...part }) => {
     const start = end
     end += product(part.shape)
     const isShared = part.layers.length > 0 && cameras.some(({ from }) => from === start)
@@ -123,8 +123,8 @@ export function networkInput(
   const summary = parts.length > 1 && torso.length > 0 ? [] : SUMMARY
   const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers(part.shape, summary) : pictureLayers(part.shape))
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
-  const hasLayers = (part: ObservationPart) => isPicture(part) || isTable(part) || part.isCopy === true
-  if (!parts.some(hasLayers) || torso[0]?.kind === 'conv') return { input: shape, torso }
+  const isApart = (part: ObservationPart) => isPicture(part) || isTable(part) || part.isCopy === true || part.isCriticOnly === true
+  if (!parts.some(isApart) || torso[0]?.kind === 'conv') return { input: shape, torso }
   if (parts.length === 1 && isPicture(parts[0]!)) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }
   const joined: PartSpec[] = []
   for (const [i, part] of parts.entries()) {
@@ -137,8 +137,10 @@ export function networkInput(
     else if (isTable(part))
       joined.push({ name, shape: part.axes!, layers: [], table: { units: ROW_UNITS, ...(part.isSequence && { isSequence: true }) } })
     else if (part.isCopy) joined.push({ name, shape: [size], layers: [FLAT_LAYER] })
-    else if (before !== undefined && !hasLayers(parts[i - 1]!)) joined[joined.length - 1] = { ...before, shape: [before.shape[0]! + size] }
+    else if (before !== undefined && !isApart(part) && !isApart(parts[i - 1]!))
+      joined[joined.length - 1] = { ...before, shape: [before.shape[0]! + size] }
     else joined.push({ name, shape: [size], layers: [] })
+    if (part.isCriticOnly) joined.push({ ...joined.pop()!, isCriticOnly: true })
   }
   return { input: shape, parts: joined, torso }
 }

@@ -87,7 +87,8 @@ export function linesUp(actions: Space, rows: number): boolean {
 
 /** The number of continuous actions per row, if the actions belong to the rows of a table in the observation. Otherwise undefined. */
 export function numbersOfRow({ parts = [] }: BoxSpace, actions: Space): number | undefined {
-  return parts.filter(isTable).flatMap(({ isSequence, axes }) => continuousRanges(actions, isSequence ? null : axes![0]!))[0]?.stride
+  const tables = parts.filter((part) => isTable(part) && !part.isCriticOnly)
+  return tables.flatMap(({ isSequence, axes }) => continuousRanges(actions, isSequence ? null : axes![0]!))[0]?.stride
 }
 
 /** `head` with the outputs that the tables among `parts` add to it. */
@@ -95,7 +96,7 @@ export function withRows(head: HeadSpec, parts: readonly PartSpec[] | undefined,
   if (head.name === 'value') return head
   const among = head.name === 'logits' || head.name === 'advantage' ? discreteRanges : continuousRanges
   const rows = (parts ?? []).flatMap((part) =>
-    part.table ? among(actions, rowsOf(part)).map((range) => ({ table: part.name, ...range })) : [],
+    part.table && !part.isCriticOnly ? among(actions, rowsOf(part)).map((range) => ({ table: part.name, ...range })) : [],
   )
   return rows.length === 0 ? head : { ...head, rows: rows.slice(0, MAX_ROW_OUTPUTS) }
 }

@@ -42,6 +42,8 @@ export interface Hyperparameters {
   readonly convolutions?: Value
   /** The widths of the critic's hidden layers. */
   readonly criticLayers?: readonly number[] | string
+  /** The keys of a Dict or Tuple observation that only the critics read. */
+  readonly criticOnly?: readonly (string | number)[] | string
   /** Steps in which only the critic learns; the policy's learning rate then rises over as many. Set by demonstrations. */
   readonly criticWarmupSteps?: number
   /** Share of each batch that is demonstrations, on the peer that has them; 0.25 with demonstrations. */

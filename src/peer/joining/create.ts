@@ -19,6 +19,7 @@ import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
+import { criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
 import { noMoments } from '../../envs/wrappers/moments.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
@@ -136,11 +137,16 @@ function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameter
  * The environment's observation and action spaces, which a checkpoint knows only from the manifest. Spaces that do not fit into a manifest
  * are left out, unless the run reads the environment in a way that only they record. Encoding the manifest then refuses the run.
  */
-function spacesOf({ environment: id, environmentOptions: options }: NewRun): Pick<Manifest['environment'], 'spaces'> {
+function spacesOf({
+  environment: id,
+  environmentOptions: options,
+  criticOnly,
+  wrappers = [],
+}: NewRun): Pick<Manifest['environment'], 'spaces'> {
   const { spaces } = probeSpaces(id, options)
   const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
   const isNeeded = spaces.offsets !== undefined || [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS].some((name) => name in options)
-  return isStorable || isNeeded ? { spaces } : {}
+  return isStorable || isNeeded || (criticOnly ?? criticOnlyParts(wrappers)).length > 0 ? { spaces } : {}
 }
 
 /** The number of samples times the passes over them between two averaging steps. `Facts.periodWork` is this times the parameter count. */
@@ -194,7 +200,8 @@ export async function initialiseFrom(
   warn: (code: string, message: string) => void,
 ): Promise<void> {
   const { parameters, left: untaken } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
-  const isOfCritics = (name: string): boolean => name.startsWith(CRITIC_SLICES)
+  const isActorAlone = environment?.spaces?.criticOnly !== undefined
+  const isOfCritics = (name: string): boolean => name.startsWith(CRITIC_SLICES) || (isActorAlone && name.startsWith('value/'))
   const lacksCritics = untaken.some(isOfCritics) && !Object.keys(tensors).some(isOfCritics)
   if (lacksCritics)
     warn('init_from', `The critics start fresh, because ${path} has none to train on; a data folder or a checkpoint has them.`)

@@ -20,6 +20,7 @@ import { Keeper } from '../../peer/keeper.ts'
 import { Peer } from '../../peer/peer.ts'
 import { learnerSettings, type PeerPorts } from '../../peer/run/run.ts'
 import { peerStatus } from '../../peer/status.ts'
+import { actorAlone } from '../../policies/actor-alone.ts'
 import { policyFacts } from '../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Log } from '../../ports/log.ts'
@@ -172,14 +173,12 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   }
   /** Returns the policy in the file format of `grapevine export`. */
   const policy = async (): Promise<Uint8Array> => {
-    const { parameters, normalisers, version, steps } = await run.learner.snapshot()
-    const { wrappers, algorithm, network: shape } = manifest
+    const { parameters, normalisers: all, version, steps } = await run.learner.snapshot()
+    const { environment: stated, wrappers, algorithm, network: shape, normalisers } = actorAlone({ ...manifest, normalisers: all })
     const { returnMean } = run.learner.progress()
-    const environment = { ...manifest.environment, options: asTrained(manifest.environment, manifest.environment.options) }
+    const environment = { ...stated, options: asTrained(stated, stated.options) }
     const replica = { environment, wrappers, algorithm: algorithm.id, network: shape, normalisers, run: run.id, version, steps, returnMean }
-    return sealTensors(
-      policyTensors({ facts: { ...policyFacts(replica), environment: manifest.environment }, parameters }, layout(shape).slices),
-    )
+    return sealTensors(policyTensors({ facts: { ...policyFacts(replica), environment: stated }, parameters }, layout(shape).slices))
   }
   const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
   const recorder = new Recorder(observed, page)

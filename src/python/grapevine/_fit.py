@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -14,8 +14,9 @@ from ._training.values import bridge
 SIDES = ("observation", "action")
 
 
-def fitted(both: tuple[Any, Any], trained: Mapping[str, Any], masked: bool, env: Any = None) -> tuple[Any, Any]:
-    """An environment's two spaces in the order of `trained`, which a policy's file stores. Raises ValueError with the parts that do not fit."""
+def fitted(both: tuple[Any, Any], trained: Mapping[str, Any], masked: bool, env: Any = None, left_out: Sequence[str] = ()) -> tuple[Any, Any]:
+    """An environment's two spaces in the order of `trained`, which a policy's file stores, without the parts `left_out`. Raises ValueError with the parts that do not fit."""
+    both = bridge("order").without_parts(both[0], left_out), both[1]
     if (trained.get("action") or {}).get("clipped"):
         both = both[0], bridge("clipped").enforced_space(env, both[1])
     try:

@@ -22,6 +22,11 @@ OBSERVED = "(observed)"
 BEYOND = "(beyond)"
 
 
+def critic_only(facts: Mapping[str, Any]) -> list[str]:
+    """The parts of the observation that only the critics read in training, such as "observation.state"."""
+    return list(facts.get("environment", {}).get("spaces", {}).get("criticOnly", ()))
+
+
 def probabilities_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
     """[rows, actions], in the order of a flat mask."""
     scores = outputs.get("advantage", outputs.get("q"))
@@ -49,6 +54,8 @@ def gaussian_of(facts: Mapping[str, Any], outputs: Outputs) -> tuple[NDArray[Any
 
 def values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None, critics: Network | None) -> NDArray[Any]:
     """[rows], in the units of the environment's rewards."""
+    if critic_only(facts):
+        raise ValueError("This policy has no value, because it is the actor alone: its critic needs the keys in critic_only, and stays in the run's data folder.")
     q = _learned_q(outputs, allowed)
     if q is not None:
         return _in_reward_units(facts, outputs, q.max(axis=1))

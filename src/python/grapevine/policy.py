@@ -25,7 +25,7 @@ import numpy as np
 from ._constants import ConstantWatch, scales_of
 from ._fit import fitted
 from ._inputs import is_plain, without_tables
-from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
+from ._inside import BEYOND, INPUT, OBSERVED, critic_only, gaussian_of, probabilities_of, q_values_of, values_of
 from ._last_action import LastAction
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
@@ -158,7 +158,7 @@ class Policy:
         if self._roles and (not agents or None in agents):
             raise ValueError(f"This policy plays the agents {', '.join(self._roles)}, and this environment has others; it was trained in {trained}.")
         stored = zip(dict.fromkeys(self._roles.values()) or [None], self.facts.get("spaces") or self.facts.get("declaredSpaces", ()))
-        fits = {role: functools.partial(fitted, trained=own, masked=own.get("masked", "masked" in self.facts)) for role, own in stored}
+        fits = {role: functools.partial(fitted, trained=own, masked=own.get("masked", "masked" in self.facts), left_out=critic_only(self.facts)) for role, own in stored}
         found = {role: Spaces(env, agent, self._max_rows(), fits.get(role)) for role, agent in (agents if self._roles else {None: None}).items()}
         for role, spaces in found.items():
             width = math.prod(self._shape) if role is None else role.width

@@ -6,6 +6,7 @@
 
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { noteOutputs } from '../../files/listing.ts'
+import { PARTS_LEFT_OUT } from '../../fit/order.ts'
 import { mayProbe } from '../../grants.ts'
 import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
 import { declaredSingle } from '../../life/single.ts'
@@ -95,7 +96,7 @@ export function describePadded(task: PythonTask, options: BridgeOptions): Descri
     throw error
   }
   const { observation } = found
-  requireSequence(wordsOf(task), maxRows, observation)
+  if (!(PARTS_LEFT_OUT in options.arguments)) requireSequence(wordsOf(task), maxRows, observation)
   requireRoom(
     maxRows,
     observation.parts.reduce((sum, { isSequence, axes }) => sum + (isSequence ? axes![1]! : 0), 0),

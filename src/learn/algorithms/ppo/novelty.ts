@@ -3,6 +3,7 @@
  * rewards, so it has no unit, and neither the critic nor a reported return contains it. [Episodic novelty: Wang et al. 2023, "Revisiting
  * Intrinsic Reward for Exploration in Procedurally Generated Environments"]
  */
+import type { Span } from '../../../envs/wrappers/spans.ts'
 import type { Episodes } from '../../collect/episodes.ts'
 import type { ObservationRows } from '../../collect/observation-rows.ts'
 import type { Trajectory } from '../../maths/returns.ts'
@@ -39,7 +40,11 @@ export class Novelty {
   /** The set of visited observations of each environment [environments, WORDS]. */
   #visited: Int32Array
 
-  constructor(environments: number) {
+  readonly #unseen: readonly Span[]
+
+  /** The parts `unseen` do not tell observations apart, because only the critic reads them. */
+  constructor(environments: number, unseen: readonly Span[] = []) {
+    this.#unseen = unseen
     this.#visited = new Int32Array(environments * WORDS)
   }
 
@@ -73,6 +78,7 @@ export class Novelty {
     for (let i = 0; i < isFirst.length; i++) {
       const own = (i % environments) * WORDS
       observations.read(i, observation, 0)
+      for (const { from, size } of this.#unseen) observation.fill(0, from, from + size)
       const bit = hashOf(words) % VISITED_BITS
       isFirst[i] = 1 - ((visited[own + (bit >> 5)]! >>> (bit & 31)) & 1)
       visited[own + (bit >> 5)]! |= 1 << (bit & 31)

@@ -24,7 +24,7 @@ from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import OFFSETS, require_numbers
-from .order import PART_ORDER, spaces_in_order
+from .order import PART_ORDER, PARTS_LEFT_OUT, spaces_in_order, without_parts
 from .refusal import Refusal, Trouble, reason_of
 from .sequences import MAX_ROWS, TooManyRows
 from .stored_spaces import stored_spaces
@@ -45,6 +45,7 @@ def make_world(task, arguments, limit, in_turns=False):
     arguments.pop(ONE_AGENT, None)
     max_rows = arguments.pop(MAX_ROWS, None)
     order = arguments.pop(PART_ORDER, ())
+    left_out = arguments.pop(PARTS_LEFT_OUT, ())
     forms = arguments.pop(INTEGER_FORMS, {})
     keeps_declared = arguments.pop(DECLARED_BOUNDS, False)
     offsets = arguments.pop(OFFSETS, ())
@@ -84,7 +85,7 @@ def make_world(task, arguments, limit, in_turns=False):
     world.lives, world.max_rows, world.offsets = episodic, max_rows, offsets
     if not keeps_declared:
         world.spaces = [(seen, enforced_space(env, done)) for seen, done in world.spaces]
-    world.spaces = [spaces_in_order((seen, in_forms(done, forms)), order) for seen, done in world.spaces]
+    world.spaces = [spaces_in_order((without_parts(seen, left_out), in_forms(done, forms)), order) for seen, done in world.spaces]
     return world
 
 

@@ -1,4 +1,4 @@
-"""Lists the parts of a Dict in the order that a policy was trained with. envs/fit/order.ts does the same."""
+"""Lists only the parts that a policy reads, in the order that it was trained with. envs/fit/order.ts does the same."""
 
 from __future__ import annotations
 
@@ -7,8 +7,30 @@ from typing import Any
 
 from gymnasium import spaces
 
-# As in envs/fit/order.ts: an argument that is Grapevine's own.
+# As in envs/fit/order.ts: arguments that are Grapevine's own.
 PART_ORDER = "part order"
+PARTS_LEFT_OUT = "parts left out"
+
+
+def without_parts(space: Any, left_out: Sequence[str]) -> Any:
+    """The observation space without the parts `left_out`, such as "observation.state"."""
+    rest = _without(space, "observation", left_out) if left_out else None
+    return space if rest is None else rest
+
+
+def _without(space: Any, name: str, left_out: Sequence[str]) -> Any:
+    """None if nothing is left. A Tuple gets an empty Box for each part that it loses before its last, so that the others keep their indices."""
+    if name in left_out:
+        return None
+    if not isinstance(space, (spaces.Dict, spaces.Tuple)) or not any(other.startswith(f"{name}.") for other in left_out):
+        return space
+    parts = space.items() if isinstance(space, spaces.Dict) else enumerate(space)
+    kept = {key: rest for key, part in parts if (rest := _without(part, f"{name}.{key}", left_out)) is not None}
+    if not kept:
+        return None
+    if isinstance(space, spaces.Dict):
+        return spaces.Dict(list(kept.items()))
+    return spaces.Tuple([kept[i] if i in kept else spaces.Box(0, 1, (0,)) for i in range(max(kept) + 1)])
 
 
 def spaces_in_order(both: tuple[Any, Any], order: Sequence[str]) -> tuple[Any, Any]:

@@ -28,7 +28,7 @@ from ..form import ATARI, Form, found_mask
 from ..integers import INTEGER_FORMS
 from ..lives import SWITCHES
 from ..observations import OFFSETS
-from ..order import PART_ORDER
+from ..order import PART_ORDER, PARTS_LEFT_OUT
 from ..refusal import reason_of
 from ..sequences import MAX_ROWS
 from ..usage import queued_s
@@ -59,7 +59,7 @@ class Played(NamedTuple):
 
 def of_constructor(arguments: Mapping[str, Any]) -> dict[str, Any]:
     """Without the options of Atari's preprocessing, padding and order, which the bridge applies around the environment."""
-    return {name: value for name, value in arguments.items() if name not in (ATARI, DECLARED_BOUNDS, INTEGER_FORMS, MAX_ROWS, OFFSETS, PART_ORDER, *SWITCHES)}
+    return {name: value for name, value in arguments.items() if name not in (ATARI, DECLARED_BOUNDS, INTEGER_FORMS, MAX_ROWS, OFFSETS, PART_ORDER, PARTS_LEFT_OUT, *SWITCHES)}
 
 
 def answer_caller(create: Callable[[], Any]) -> None:
