@@ -22,6 +22,7 @@ import { fittedPreset, fittedToNetwork } from './defaults/recipe.ts'
 import { withSuitedRules } from './defaults/replay.ts'
 import { besideGrids } from './defaults/shapes.ts'
 import { readsTables, requireLayout } from './defaults/tables.ts'
+import { withUsefulRange } from './defaults/useful-range.ts'
 import { planWrappers, withGamma } from './defaults/wrappers.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES } from './limits.ts'
@@ -90,7 +91,10 @@ export function planTask(task: Task): TaskPlan {
     ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
     wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
     normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
-    network: withLogStd(withActivation(network, task.activation), task.logStdInit),
+    network: withLogStd(
+      withActivation(tuned ? network : withUsefulRange(network, task, wrappers, inner), task.activation),
+      task.logStdInit,
+    ),
     hyperparameters: withDemonstrations(values, task, chosen),
   }
 }

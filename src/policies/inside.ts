@@ -111,13 +111,17 @@ function learnedQ({ mask, output }: Seen): number[] | null {
 }
 
 /** SAC's value: the smaller of the two critics' Q values for the deterministic action. */
-function softValue({ input, beyond, critics, output }: Seen): number {
+function softValue({ facts, input, beyond, critics, output }: Seen): number {
   if (critics === undefined) {
     const message =
       'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it, or train the run a little further.'
     throw usageError(message)
   }
-  critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]), beyond)
+  const action = output('mean')!.map((mean, i) => {
+    const { centre = 0, radius = 1 } = facts.network.usefulRange?.[i] ?? {}
+    return (tanh(mean) - centre) / radius
+  })
+  critics.run(Float32Array.from([...input, ...action]), beyond)
   return Math.min(critics.output('q1')![0]!, critics.output('q2')![0]!)
 }
 

@@ -121,9 +121,14 @@ export interface NetworkSpec {
    * act.
    */
   readonly critics?: CriticSpec | undefined
+  /**
+   * For SAC, if the bounds of the actions are far wider than is useful: the part of [-1, 1] in which each action begins to explore. The
+   * critics read an action as (action - centre) / radius.
+   */
+  readonly usefulRange?: readonly { readonly centre: number; readonly radius: number }[] | undefined
 }
 
-export type CriticSpec = Omit<NetworkSpec, 'own' | 'critics' | 'parts' | 'memory'> & { readonly parts: readonly PartSpec[] }
+export type CriticSpec = Omit<NetworkSpec, 'own' | 'critics' | 'usefulRange' | 'parts' | 'memory'> & { readonly parts: readonly PartSpec[] }
 
 /** One named tensor in the flat parameter vector. `offset` and `length` are in floats. */
 export interface Slice {

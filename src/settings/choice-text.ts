@@ -4,7 +4,7 @@ import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
 import { type Planned, suggestedAlgorithm } from '../learn/defaults/slow-steps.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
 import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
-import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
+import { CLASSIC_PRESET, DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.ts'
@@ -26,12 +26,12 @@ function criticText(wrappers: Architecture['wrappers']): string {
   return names.length === 0 ? '' : `; only the critic reads ${names.join(', ')}`
 }
 
-function rangeText(wrappers: Architecture['wrappers']): string {
+function rangeText({ wrappers, network }: Architecture, { survey }: NewRun): string {
   if (wrappers.some(({ id }) => id === 'boundAction')) return '; actions stay within the bounds with which the initial policy was trained'
-  const reach = wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach
+  const reach = network.usefulRange ? survey?.reach : wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach
   if (reach === undefined) return ''
   const within = Array.isArray(reach) ? `[${reach.map((one) => one ?? 'any distance').join(', ')}]` : reach
-  return `; exploration begins within ${within} of the action nearest to 0, since wider random actions scored far worse (${assignedName('logStdInit')} explores the whole range)`
+  return `; exploration begins within ${within} of the action nearest to 0, since wider random actions scored far worse (${network.usefulRange ? flag('preset', CLASSIC_PRESET) : assignedName('logStdInit')} explores the whole range)`
 }
 
 function suggestionText({ reason, survey }: NewRun, plan: Planned): string {
@@ -41,7 +41,7 @@ function suggestionText({ reason, survey }: NewRun, plan: Planned): string {
 }
 
 export function choiceText(newRun: NewRun, plan: Architecture & Planned): ChoiceText {
-  const { network, wrappers } = plan
+  const { network } = plan
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
   const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
   const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
@@ -49,7 +49,7 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(wrappers)}${rangeText(wrappers)}${suggestionText(newRun, plan)}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(plan.wrappers)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

@@ -217,6 +217,9 @@ export const networkSchema = z.strictObject({
   ...layers,
   memory: z.exactOptional(count),
   critics: z.exactOptional(z.strictObject({ input, parts: criticParts, ...layers, heads: headsOf(criticLayer) })),
+  usefulRange: z.exactOptional(
+    z.array(z.strictObject({ centre: z.number().check(z.gt(-1), z.lt(1)), radius: z.number().check(z.positive()) })),
+  ),
   own: z.exactOptional(
     z.strictObject({
       id,

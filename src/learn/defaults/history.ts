@@ -11,13 +11,12 @@ import { usageError } from '../../util/errors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Task } from '../task.ts'
 import { needsFrames } from './shapes.ts'
+import { boundedActions, squashedReach } from './useful-range.ts'
 
 /** The frames of a camera by default, and of a part that the user names without a number. */
 export const USUAL_FRAMES = 4
 
 export const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
-
-export type HistoryChoices = Pick<Task, 'frameStack' | 'actionHistory' | 'hyperparameters' | 'network' | 'source' | 'wrappers'>
 
 const isStack = ({ id }: WrapperUse): boolean => id === 'frameStack'
 const isLastAction = ({ id }: WrapperUse): boolean => id === 'lastAction'
@@ -37,7 +36,7 @@ export function mostFramesIn(wrappers: readonly WrapperUse[]): number {
  * Returns `wrappers` with the history that the user chose. A stack that the user has listed, or that is inherited from a policy, stays as it
  * is unless the user chose another. Throws `usage` for the name of a part that the actor does not read.
  */
-export function withHistory(wrappers: readonly WrapperUse[], task: HistoryChoices, inner: VectorEnvironment): readonly WrapperUse[] {
+export function withHistory(wrappers: readonly WrapperUse[], task: Task, inner: VectorEnvironment): readonly WrapperUse[] {
   const { frameStack: chosen, source, network } = task
   const stack = wrappers.find(isStack)
   const actions = task.actionHistory ?? (actionsIn(wrappers) || (task.wrappers ? 0 : actionsIn(source?.wrappers ?? [])))
@@ -45,12 +44,15 @@ export function withHistory(wrappers: readonly WrapperUse[], task: HistoryChoice
   const isKept = isSettled && (chosen === undefined || (chosen === mostFramesIn(wrappers) && !stack?.options.parts))
   if (isKept && actions === 0 && actionsIn(wrappers) === 0) return wrappers
   const space = unstackedSpace(wrappers, inner)
-  if (isKept) return withStack(wrappers, inner, framesIn(wrappers, space), actions)
-  if (typeof chosen === 'object') return withStack(wrappers, inner, namedFrames(space, chosen), actions)
+  const hasAction = actions === 0 || wrappers.some(isLastAction)
+  const stacking = (frames: readonly number[]) =>
+    withStack(hasAction ? wrappers : [...wrappers, lastActionFor(wrappers, task, inner)], inner, frames, actions)
+  if (isKept) return stacking(framesIn(wrappers, space))
+  if (typeof chosen === 'object') return stacking(namedFrames(space, chosen))
   const frames = chosen ?? mostFramesIn(wrappers)
   // A given network may have inputs only for stacked images beside unstacked vectors.
   const isForImages = network?.input[0] === stackedWidth(stackedRuns(space, { frames }))
-  return withStack(wrappers, inner, isForImages ? framesOfParts(space, { frames }) : suitedFrames(space, frames, task, !chosen), actions)
+  return stacking(isForImages ? framesOfParts(space, { frames }) : suitedFrames(space, frames, task, !chosen))
 }
 
 /** The frames that `wrappers` keep of each part of `space`. */
@@ -127,7 +129,7 @@ function namedFrames(space: BoxSpace, named: Readonly<Record<string, number>>): 
   return all.map((part) => (read.includes(part) ? (named[names.find((name) => isNameOf(name, part)) ?? ''] ?? 1) : 1))
 }
 
-/** Returns `wrappers` with a history of `frames` for each part of the observation, and of the last `actions` actions. */
+/** Returns `wrappers` with a history of `frames` for each part of the observation, and of the last `actions` actions, which need lastAction among them. */
 export function withStack(
   wrappers: readonly WrapperUse[],
   inner: VectorEnvironment,
@@ -142,9 +144,8 @@ export function withStack(
   const stack = most > 1 || actions > 1 ? [{ id: 'frameStack', options }] : []
   const others = wrappers.filter((wrapper) => !isStack(wrapper) && !isLastAction(wrapper))
   if (actions > 0) {
-    const lastAction = wrappers.find(isLastAction) ?? lastActionFor(others, inner)
     const acting = others.filter(({ id }) => OF_ACTIONS.includes(id))
-    return [...others.filter((wrapper) => !acting.includes(wrapper)), lastAction, ...stack, ...acting]
+    return [...others.filter((wrapper) => !acting.includes(wrapper)), wrappers.find(isLastAction)!, ...stack, ...acting]
   }
   // A stack keeps its place, but must follow the wrapper `grid`, which reshapes a single frame.
   const place = wrappers.filter((wrapper) => !isLastAction(wrapper)).findIndex(isStack)
@@ -152,9 +153,8 @@ export function withStack(
 }
 
 /** The history has the scale in which the policy explores. The manifest states that scale, so it outlasts a change of the bounds. */
-function lastActionFor(wrappers: readonly WrapperUse[], inner: VectorEnvironment): WrapperUse {
-  const bounding = wrappers.filter(({ id }) => id === 'boundAction')
+function lastActionFor(wrappers: readonly WrapperUse[], task: Task, inner: VectorEnvironment): WrapperUse {
   const reach = wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach as Reach | undefined
-  const bounds = boundsWithin(wrapVector(inner, bounding).actionSpace, reach)
+  const bounds = boundsWithin(boundedActions(wrappers, inner), reach ?? squashedReach(task))
   return { id: 'lastAction', options: bounds.length > 0 ? { bounds } : {} }
 }

@@ -69,6 +69,7 @@ function unitsOf(wrappers: readonly WrapperUse[], bounds: ActionBounds): { reado
 export function inUnitsOf(weights: InitialWeights, run: Architecture, spaces: StatedSpaces | undefined): InitialWeights {
   const { architecture: source, tensors } = weights
   const { 'mean/kernel': kernel, 'mean/bias': bias, logStd } = tensors
+  if (source?.network.usefulRange) return withWiderNoise(weights, source.network, run.network)
   const bounds = statedBounds(spaces, continuousActions(run.network))
   if (!source?.actionBounds || source.actionBounds.length !== bounds?.length || !isLinear(source.network) || !isLinear(run.network))
     return weights
@@ -85,6 +86,15 @@ export function inUnitsOf(weights: InitialWeights, run: Architecture, spaces: St
     logStd: mapped(logStd, (value, i) => (hasGrown(i) ? initial : value + log(factors[i]!))),
   }
   return { ...weights, tensors: { ...tensors, ...converted } }
+}
+
+/** Lets SAC's actor explore as much more widely as the useful range of its actions has grown. Its greedy actions stay the same. */
+function withWiderNoise(weights: InitialWeights, source: NetworkSpec, run: NetworkSpec): InitialWeights {
+  const bias = weights.tensors['logStd/bias']
+  if (bias === undefined) return weights
+  const growth = (i: number): number => (run.usefulRange?.[i]?.radius ?? 1) / (source.usefulRange?.[i]?.radius ?? 1)
+  const widened = mapped(bias, (value, i) => (growth(i) > WIDER_TIMES ? value + log(growth(i)) : value))
+  return { ...weights, tensors: { ...weights.tensors, 'logStd/bias': widened } }
 }
 
 /**

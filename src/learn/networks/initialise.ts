@@ -15,6 +15,7 @@ import { standardNormal } from '../../util/normal.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
 import { flatCopySlices } from './tables.ts'
+import { beginInUsefulRange } from './useful-range.ts'
 
 export type InitialScheme = 'orthogonal' | 'uniform'
 
@@ -46,6 +47,7 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
     for (const vector of vectors) view(parameters, vector.slice).fill(vector.initial)
   }
   for (const { offset, length } of flatCopySlices(spec)) for (let i = offset; i < offset + length; i++) parameters[i]! *= flatCopyScale
+  beginInUsefulRange(spec, parameters)
   return parameters
 }
 

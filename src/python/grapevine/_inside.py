@@ -59,7 +59,7 @@ def values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bo
     q = _learned_q(outputs, allowed)
     if q is not None:
         return _in_reward_units(facts, outputs, q.max(axis=1))
-    return _in_reward_units(facts, outputs, outputs["value"][:, 0] if "value" in outputs else _soft_values(outputs, critics))
+    return _in_reward_units(facts, outputs, outputs["value"][:, 0] if "value" in outputs else _soft_values(facts, outputs, critics))
 
 
 def q_values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
@@ -78,14 +78,15 @@ def _learned_q(outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[A
     return None if q is None else _masked(q, allowed)
 
 
-def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
+def _soft_values(facts: Mapping[str, Any], outputs: Outputs, critics: Network | None) -> NDArray[Any]:
     """Of SAC: the smaller of the two critics' Q values for the deterministic action."""
     if critics is None:
         raise ValueError(
             "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it, "
             "or train the run a little further."
         )
-    x = np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1)
+    centre, radius = np.array([(each["centre"], each["radius"]) for each in facts["network"].get("usefulRange", ())] or [(0, 1)], np.float32).T
+    x = np.concatenate([outputs[INPUT], (np.tanh(outputs["mean"]) - centre) / radius], axis=1)
     q = in_pieces(lambda rows: critics(x[rows], None, [each[rows] for each in outputs[BEYOND]]), x)
     smaller: NDArray[Any] = np.minimum(q["q1"], q["q2"])[:, 0]
     return smaller

@@ -31,6 +31,7 @@ import { withDefaults } from '../rules.ts'
 import type { Iteration } from '../update.ts'
 import { BatchFeatures } from './features.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
+import { RangeUnits } from './range-units.ts'
 
 const CRITICS = ['q1', 'q2'] as const
 
@@ -47,6 +48,8 @@ export class SAC extends OffPolicy<Hyperparameters> {
   readonly #actor: Pick<EngineNetwork, 'forward' | 'output' | 'outputGradient' | 'backward'>
   /** Null without a shared encoder. */
   readonly #features: BatchFeatures | null
+  /** Null if the actions' whole bounds are useful. */
+  readonly #range: RangeUnits | null
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
@@ -95,6 +98,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     this.#critics = critics
     this.#actor = network.encoder?.actor ?? network
     this.#features = network.encoder ? new BatchFeatures(network.encoder, batch) : null
+    this.#range = settings.network.usefulRange ? new RangeUnits(network, settings.network.usefulRange) : null
     this.#criticStatistics = new CriticStatistics(critics)
     this.#bothObservations = both
     this.#batch = batch
@@ -116,7 +120,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
   }
 
   protected startsRandomly(): boolean {
-    return this.settings.criticWarmupSteps === 0 && !this.update.cameTrained()
+    return this.settings.criticWarmupSteps === 0 && this.#range === null && !this.update.cameTrained()
   }
 
   tune(hyperparameters: object): void {
@@ -164,7 +168,9 @@ export class SAC extends OffPolicy<Hyperparameters> {
     if (!criticsOnly) this.#features?.backward(parameters, this.#critics, this.gradient)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
+    this.#range?.beforeStep(parameters)
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.gradient)) return
+    this.#range?.afterStep(parameters)
     network.follow(target, parameters, targetShare)
     this.#criticStatistics.track()
     this.countUpdate(this.#targets, this.#batch.discounts)
@@ -185,14 +191,14 @@ export class SAC extends OffPolicy<Hyperparameters> {
     const next = batch - rows
 
     this.#act(nextObservations)
-    if (joint) critics.actions.set(actions)
-    critics.actions.set(this.#acted, joint ? actions.length : 0)
+    if (joint) this.#give(actions)
+    this.#give(this.#acted, joint ? actions.length : 0)
     this.#features?.give(critics, joint ? inputs : nextObservations)
     critics.forward(this.target, joint ? inputs : nextObservations, batch)
     this.#nextQ1.set(critics.output('q1').subarray(next))
     this.#nextQ2.set(critics.output('q2').subarray(next))
 
-    if (!joint) critics.actions.set(actions)
+    if (!joint) this.#give(actions)
     if (!joint) this.#features?.give(critics, observations)
     critics.forward(this.parameters, inputs, batch)
     last.temperature = exp(critics.output('logTemperature')[0]!)
@@ -220,16 +226,23 @@ export class SAC extends OffPolicy<Hyperparameters> {
     const position = { scheduleSteps: this.update.scheduleSteps, updates: this.updates }
     if (this.demonstrated?.sampleForActor(this.draws, this.#scaling, position)) this.#features?.encodeObservations(parameters)
     this.#act(observations)
-    critics.actions.set(this.#acted)
+    this.#give(this.#acted)
     this.#features?.give(critics, observations)
     critics.forwardHeld(parameters, observations, rows)
     const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
     this.#last.actorLoss = actorLoss(critics.output('q1'), critics.output('q2'), this.#logProbs, temperature, dQ1, dQ2)
     const dActions = critics.actionGradient(parameters, rows)
+    this.#range?.fromCritics(dActions)
     const [dMean, dLogStd] = [actor.outputGradient('mean'), actor.outputGradient('logStd')]
     squashedGradient(actor.output('mean'), actor.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
     this.demonstrated?.imitateActions(actor.output('mean'), dActions, dMean, position)
     actor.backward(parameters, observations, rows, this.gradient)
+  }
+
+  /** Writes `actions` into the critics' input, from the index `at` on. */
+  #give(actions: Float32Array, at = 0): void {
+    this.#critics.actions.set(actions, at)
+    this.#range?.forCritics(this.#critics.actions.subarray(at, at + actions.length))
   }
 
   /** Samples one action per observation into `#acted`, with its log-density in `#logProbs`. */
@@ -239,5 +252,6 @@ export class SAC extends OffPolicy<Hyperparameters> {
     actor.forward(this.parameters, observations, this.#logProbs.length)
     drawNoise(this.draws, this.#noise)
     squashedSample(actor.output('mean'), actor.output('logStd'), this.#noise, this.#acted, this.#logProbs)
+    if (this.#range) for (let i = 0; i < this.#logProbs.length; i++) this.#logProbs[i]! += this.#range.logDensity
   }
 }
