@@ -20,6 +20,7 @@ import { exclusiveError, isolationText, tooManyProcessesError } from '../envs/re
 import { sourceOf } from '../envs/source.ts'
 import { MOST_TOGETHER, USUAL_WORKER_BYTES } from '../envs/step-cost.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
+import { followsDelay } from '../learn/defaults/history.ts'
 import { isKnownEnvironment } from '../learn/instance-sharing.ts'
 import { mostlyWaits } from '../learn/machine/costs.ts'
 import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
@@ -90,6 +91,7 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say, isC
   const how = {
     hasSeveral: instancesHere > 1 || !given.includes('environments'),
     depth: settings.deterministic ? 'thorough' : 'brief',
+    seeksDelay: !settings.initFrom && followsDelay(newRun),
     // A bare Gymnasium id has no code or files of the user's, so its sample can wait until training has begun.
     isCompared: isCompared && (module !== undefined || !bundled),
   } as const

@@ -91,10 +91,7 @@ export function planTask(task: Task): TaskPlan {
     ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
     wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
     normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
-    network: withLogStd(
-      withActivation(tuned ? network : withUsefulRange(network, task, wrappers, inner), task.activation),
-      task.logStdInit,
-    ),
+    network: withLogStd(withActivation(withUsefulRange(network, task, wrappers, inner), task.activation), task.logStdInit),
     hyperparameters: withDemonstrations(values, task, chosen),
   }
 }

@@ -1,6 +1,7 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
 import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
+import { actionsIn } from '../learn/defaults/history.ts'
 import { type Planned, suggestedAlgorithm } from '../learn/defaults/slow-steps.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
 import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
@@ -9,7 +10,7 @@ import { presetSubject } from '../learn/trial-plan.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.ts'
 import type { Architecture } from '../ports/tensors.ts'
-import { assignedName, flag } from '../util/advice.ts'
+import { assignedName, assignment, flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
 import { isEntry } from './sb3/entry.ts'
 
@@ -34,6 +35,16 @@ function rangeText({ wrappers, network }: Architecture, { survey }: NewRun): str
   return `; exploration begins within ${within} of the action nearest to 0, since wider random actions scored far worse (${network.usefulRange ? flag('preset', CLASSIC_PRESET) : assignedName('logStdInit')} explores the whole range)`
 }
 
+function historyText({ wrappers }: Architecture, { survey, actionHistory }: NewRun): string {
+  const actions = actionsIn(wrappers)
+  if (actions === 0) return ''
+  const why =
+    actionHistory === undefined && survey?.delay
+      ? `, since no observation shows an action that soon (${assignment('actionHistory', 0)} turns that off)`
+      : ''
+  return `; the policy also sees its last ${actions === 1 ? 'action' : `${actions} actions`}${why}`
+}
+
 function suggestionText({ reason, survey }: NewRun, plan: Planned): string {
   const suggested = suggestedAlgorithm(plan, survey?.stepMs)
   if (reason !== 'general' || !survey || suggested === undefined) return ''
@@ -49,7 +60,7 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(plan.wrappers)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(plan.wrappers)}${historyText(plan, newRun)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

@@ -18,6 +18,7 @@ import { sourceOf } from '../source.ts'
 import type { BoxSpace, FaultTeller, VectorEnvironment } from '../types.ts'
 import type { Reach } from '../wrappers/actions.ts'
 import { doubtedInputs, OFFSETS_MAX, offsetsFor, type Rounded, roundedInput, sortedInputs } from './coarse.ts'
+import { hiddenDelay } from './delay.ts'
 import { isOwnVector, makeInstances } from './instances.ts'
 import type { Levels } from './levels.ts'
 import { type NarrowPart, narrowParts } from './narrow.ts'
@@ -219,6 +220,12 @@ export function aloneOf(
     isVector: isOwnVector(id, options),
     inPython: sourceOf(id).inPython,
   }
+}
+
+/** The steps for which a new instance hides its actions (delay.ts). */
+export function playDelay(id: string, options: Options, player: Player): number {
+  const made = madeAlike(id, options, player, () => makeVectorEnv(id, 1, options, { first: 0, tell: () => {} }))
+  return closing(made, (vector) => hiddenDelay(vector, SEED, () => player.chance?.seed(SEED)))
 }
 
 /** Repeats the steps of `alone` in a new instance. A hung call throws an error whose data has `stalled`, a clause. */

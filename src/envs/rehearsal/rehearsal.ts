@@ -9,6 +9,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { UsedFiles } from '../files/used.ts'
 import { unplayedText } from '../sample/texts.ts'
 import { type PlayApart, type Recorded, recordSample } from '../sample/trials.ts'
+import { DELAY_STEPS } from './delay.ts'
 import { type Independence, independenceOf } from './independence.ts'
 import { addedOptions, type Findings } from './plays.ts'
 import type { Rehearsing, Stage } from './stage.ts'
@@ -18,10 +19,27 @@ export interface Rehearsal extends Findings, Independence {
   readonly sample?: Recorded | string
   /** The local files that the environment reads. Null for an installed package. */
   readonly files?: UsedFiles | null
+  /** The number of steps for which no observation shows an action. Set only if that was looked for, and found. */
+  readonly delay?: number
 }
+
+/** The time allowed for the search for a hidden delay, in milliseconds. A slower environment goes without it. */
+const DELAY_MS = 8_000
 
 /** Rejects only if a single instance fails. */
 export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal> {
+  const found = await playChecks(stage, how)
+  const hasTime = how.depth === 'thorough' || DELAY_STEPS * found.stepMs < DELAY_MS
+  if (!how.seeksDelay || !hasTime || found.sharing === 'exclusive') return found
+
+  // Episodes that differ in one action show how long the environment hides it.
+  how.doing?.('a few short episodes show how soon an action takes effect')
+  if (found.sharing === 'shared') await stage.clear()
+  const delay = await stage.delay(addedOptions(found)).catch(() => 0)
+  return delay > 0 ? { ...found, delay } : found
+}
+
+async function playChecks(stage: Stage, how: Rehearsing): Promise<Rehearsal> {
   const { depth, doing, forPeers } = how
 
   // 1. One instance shows the speed, the faults, and what the observations hold. Some simulators start only once in a process.

@@ -12,6 +12,7 @@ export interface Stage {
   sample(added: Options): Promise<Play>
   /** Plays those episodes again in another process, which in Python may have another `hashSeed`. */
   repeatSample(added: Options, sample: Play, hashSeed?: number): Promise<Play>
+  delay(added: Options): Promise<number>
   files(added: Options): UsedFiles | null
   /** Makes the next play begin in a new process or thread, in which no earlier instance has left anything behind. */
   clear(): Promise<void>
@@ -23,6 +24,8 @@ export interface Rehearsing {
   readonly hasSeveral: boolean
   /** Whether each instance can get a process or thread of its own. That is not so for a class in the user's thread. */
   readonly canIsolate: boolean
+  /** Whether to look for a hidden delay of the actions. */
+  readonly seeksDelay?: boolean | undefined
   /** Set if other peers will compare their environment with this one. The rehearsal then finds its files and its sample too. */
   readonly forPeers?: {
     /** Why the environment may get no actions for a sample, as a clause, or null if it may. */

@@ -11,7 +11,7 @@ import { usageError } from '../../util/errors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Task } from '../task.ts'
 import { needsFrames } from './shapes.ts'
-import { boundedActions, squashedReach } from './useful-range.ts'
+import { boundedActions, hasSquashedDefaults, squashedReach } from './useful-range.ts'
 
 /** The frames of a camera by default, and of a part that the user names without a number. */
 export const USUAL_FRAMES = 4
@@ -24,6 +24,14 @@ const isLastAction = ({ id }: WrapperUse): boolean => id === 'lastAction'
 /** The number of actions that a policy with these wrappers sees. */
 export function actionsIn(wrappers: readonly WrapperUse[]): number {
   return wrappers.some(isLastAction) ? Number(wrappers.find(isStack)?.options.actions ?? 1) : 0
+}
+
+/**
+ * Whether the run gets an action history as long as the hidden delay that the rehearsal finds. SAC's one-step targets cannot bridge such a
+ * delay. Without one, the policy stays a function of its observation.
+ */
+export function followsDelay(task: Task): boolean {
+  return hasSquashedDefaults(task) && [task.actionHistory, task.wrappers, task.network].every((choice) => choice === undefined)
 }
 
 /** The most frames that any part of the observation has under these wrappers. */
@@ -39,7 +47,8 @@ export function mostFramesIn(wrappers: readonly WrapperUse[]): number {
 export function withHistory(wrappers: readonly WrapperUse[], task: Task, inner: VectorEnvironment): readonly WrapperUse[] {
   const { frameStack: chosen, source, network } = task
   const stack = wrappers.find(isStack)
-  const actions = task.actionHistory ?? (actionsIn(wrappers) || (task.wrappers ? 0 : actionsIn(source?.wrappers ?? [])))
+  const usual = source && !task.wrappers ? actionsIn(source.wrappers) : followsDelay(task) ? (task.survey?.delay ?? 0) : 0
+  const actions = task.actionHistory ?? (actionsIn(wrappers) || usual)
   const isSettled = stack === undefined || [source?.wrappers, task.wrappers].some((list) => list?.includes(stack))
   const isKept = isSettled && (chosen === undefined || (chosen === mostFramesIn(wrappers) && !stack?.options.parts))
   if (isKept && actions === 0 && actionsIn(wrappers) === 0) return wrappers

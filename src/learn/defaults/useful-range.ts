@@ -4,16 +4,21 @@ import { actionBounds, narrowed, type Reach } from '../../envs/wrappers/actions.
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
-import { CLASSIC_PRESET } from '../presets.ts'
+import { CLASSIC_PRESET, hasPreset } from '../presets.ts'
 import type { Task } from '../task.ts'
 import { continuousActions } from './inherited-units.ts'
 
 const WHOLE = { centre: 0, radius: 1 }
 
-/** Undefined for another algorithm, and where the settings are those of Stable-Baselines3 or the actions are those of demonstrations. */
-export function squashedReach({ algorithm, survey, preset, isEntry, isCloned, hasOwnModel }: Task): Reach | undefined {
-  const isFree = preset !== CLASSIC_PRESET && !isEntry && !isCloned && !hasOwnModel
-  return isFree && algorithmNamed(algorithm).actions === 'bounded' ? survey?.reach : undefined
+/** Whether the run is SAC's, with settings that are neither those of Stable-Baselines3 nor tuned for its environment. */
+export function hasSquashedDefaults({ algorithm, environment, preset, isEntry, hasOwnModel }: Task): boolean {
+  const isFree = preset !== CLASSIC_PRESET && !isEntry && !hasOwnModel
+  return isFree && algorithmNamed(algorithm).actions === 'bounded' && !hasPreset(algorithm, environment, preset)
+}
+
+/** Demonstrations may hold actions of any size, so a run with them has no useful range. */
+export function squashedReach(task: Task): Reach | undefined {
+  return hasSquashedDefaults(task) && !task.isCloned ? task.survey?.reach : undefined
 }
 
 /** The action space as the policy has it before rescaling: the environment's, or that of the policy that the run starts from. */

@@ -13,7 +13,7 @@ import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { inheritDescriptions, knownDescriptions, timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import type { Description } from '../../../envs/python/tasks/form.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
-import { type Alone, type Depth, playAgain, playAlone, type Replay } from '../../../envs/rehearsal/plays.ts'
+import { type Alone, type Depth, playAgain, playAlone, playDelay, type Replay } from '../../../envs/rehearsal/plays.ts'
 import { playOnce, type SampleJob } from '../../../envs/sample/play-once.ts'
 import { namedSource, sourceOf } from '../../../envs/source.ts'
 import type { Glance } from '../modules/glance.ts'
@@ -87,6 +87,8 @@ const calls = {
     played(path, options, descriptions, (id) => recorded?.(depth) ?? playAlone(id, options, depth, player)),
   replay: (path: string, options: Options, descriptions: Descriptions, alone: Alone, replay: Replay) =>
     played(path, options, descriptions, (id) => playAgain(id, options, alone, replay, player)),
+  delay: (path: string, options: Options, descriptions: Descriptions, added: Options) =>
+    played(path, options, descriptions, (id) => playDelay(id, { ...options, ...added }, player)),
   /** The rest of the full check, which lists every problem. It creates at most `instances` instances at once. */
   examine: (path: string, options: Options, descriptions: Descriptions, instances: number) =>
     played(path, options, descriptions, (id) => examine(id, { nowMs, path, options, enter: enterStage }, instances)),

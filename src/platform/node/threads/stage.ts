@@ -9,7 +9,7 @@ import { otherHashSeeds } from '../../../envs/python/life/spawn-options.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { canIsolate } from '../../../envs/rehearsal/instances.ts'
-import { playAgain, playAlone } from '../../../envs/rehearsal/plays.ts'
+import { playAgain, playAlone, playDelay } from '../../../envs/rehearsal/plays.ts'
 import { type Rehearsal, rehearse } from '../../../envs/rehearsal/rehearsal.ts'
 import type { Rehearsing, Stage } from '../../../envs/rehearsal/stage.ts'
 import type { Play } from '../../../envs/sample/play.ts'
@@ -29,7 +29,7 @@ export interface Rehearsed {
   readonly module?: OwnModule | undefined
 }
 
-interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing'> {
+interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing' | 'seeksDelay'> {
   /** Whether other peers will compare their environment with this one. */
   readonly isCompared?: boolean | undefined
   /** With how many other hash seeds Python repeats the sample. The default is 1. */
@@ -59,7 +59,7 @@ export function rehearsing({ id, options, module }: Rehearsed, { isCompared, has
   const why = refusal('sample', { instances: how.hasSeveral ? undefined : 1, options })
   const ofModule = Array<undefined>(module !== undefined && drawsAtImport(module.file) ? DRAWN_REPETITIONS : 0).fill(undefined)
   const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(hashSeeds) : ofModule }
-  return { ...how, canIsolate: canIsolate(id, options), ...(isCompared && { forPeers }) }
+  return { ...how, seeksDelay: how.seeksDelay && !why, canIsolate: canIsolate(id, options), ...(isCompared && { forPeers }) }
 }
 
 /** What a stage does before its first play, as a clause for `slowPlays`. */
@@ -94,6 +94,7 @@ export function stageHere(id: string, options: Options, nowMs = () => performanc
     replay: async (alone, replay) => playAgain(id, options, alone, replay, { nowMs }),
     sample: sampled,
     repeatSample: sampled,
+    delay: async (added) => playDelay(id, { ...options, ...added }, { nowMs }),
     files: () => null,
     clear: async () => undefined,
   }
@@ -115,6 +116,7 @@ export class ThreadStage implements Stage {
 
   readonly alone: Stage['alone'] = (depth) => this.thread().call('alone', ...this.subject(), depth)
   readonly replay: Stage['replay'] = (alone, replay) => this.thread().call('replay', ...this.subject(), alone, replay)
+  readonly delay: Stage['delay'] = (added) => this.thread().call('delay', ...this.subject(), added)
   readonly sample: Stage['sample'] = (added) => this.thread().call('sample', ...this.subject(), { options: added, sample: null })
 
   readonly repeatSample: Stage['repeatSample'] = (added, sample, hashSeed) => {
