@@ -1,6 +1,9 @@
-/** SAC's general defaults learn rewards of any size. */
+/** SAC's general defaults learn rewards of any size, hidden delays, and actions whose bounds are far too wide. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { COLLAPSING } from '../../scripts/bench/small/collapsing.ts'
+import { DELAYED } from '../../scripts/bench/small/delayed.ts'
+import { measureIn } from '../../scripts/bench/small/measure.ts'
 import { createEngine } from '../../src/engines/create.ts'
 import { makeVectorEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
@@ -8,6 +11,7 @@ import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { advance, settings } from '../learn/sac-modern-fixtures.ts'
 import { parametersOf } from '../learn/toy.ts'
+import { ROOT } from '../support/tiers.ts'
 
 /** In units of `scale`, after a short training. */
 async function learned(scale: number, name?: string): Promise<number> {
@@ -29,3 +33,9 @@ test('it learns rewards of a thousandth and of a thousand, and the classic setti
   }
   assert.ok((await learned(0.001, 'classic')) < -1)
 })
+
+for (const [name, task] of Object.entries({ Shower: DELAYED.Shower!, WideDials: COLLAPSING.WideDials! }))
+  test(`the defaults learn ${name}`, async () => {
+    const { score } = (await measureIn(ROOT, task, 1, 5_000, { algo: 'sac' })).figures
+    assert.ok(score! > 0.7, String(score))
+  })

@@ -45,7 +45,7 @@ def generated_case(seed):
     """The space, its leaves in flattened order, and the arguments of `train`. Every fourth space is a single leaf."""
     random = np.random.default_rng(seed)
     leaves = generated_leaves(random)
-    # The first three are images; without them, a frame stack takes in every part.
+    # The first three are images.
     leaves = leaves[3:] if seed % 4 == 2 else leaves
     leaves = [leaves[i] for i in random.permutation(len(leaves))[: 1 if seed % 4 == 3 else None]]
     parts = [space for space, _ in leaves]
@@ -76,14 +76,14 @@ def environment_with(space):
 def onnx_input(policy, shape, space, leaves, observations):
     """Of the last of an episode's `observations`."""
     wrappers = policy.facts["wrappers"]
-    frames = next((wrapper["options"].get("frames", 4) for wrapper in wrappers if wrapper["id"] == "frameStack"), 1)
+    frames = next((wrapper["options"].get("frames") or max(wrapper["options"]["parts"].values()) for wrapper in wrappers if wrapper["id"] == "frameStack"), 1)
     grids = {wrapper["options"]["part"] for wrapper in wrappers if wrapper["id"] == "grid"}
     images = {i for i, (leaf, _) in enumerate(leaves) if leaf.dtype == np.uint8}
     ends = np.cumsum([spaces.flatdim(leaf) for leaf, _ in leaves])[:-1]
     history = [np.split(spaces.flatten(space, seen), ends) for seen in ([observations[0]] * frames + observations)[-frames:]]
     row = []
     for i, (leaf, axis) in enumerate(leaves):
-        own = [parts[i] for parts in (history if i in images or not images else history[-1:])]
+        own = [parts[i] for parts in history]
         if i in images | grids or (len(shape) == 3 and len(leaf.shape) == 3):
             axis = axis if i in images | grids else 2
             joined = np.concatenate([np.atleast_3d(frame.reshape(leaf.shape)) for frame in own], axis=axis)
