@@ -15,7 +15,7 @@ const OTHERS: Readonly<Record<string, readonly [type: string, about: string]>> =
   criticLayers: [LAYERS, "The widths of the critic's hidden layers"],
   criticOnly: ['readonly (string | number)[] | string', 'The keys of a Dict or Tuple observation that only the critics read'],
   activation: ["'tanh' | 'relu' | 'silu'", 'The activation function'],
-  observationLayout: ["'table' | 'grid' | 'flat'", 'How the network reads a two-dimensional observation'],
+  observationLayout: ["'table' | 'grid' | 'image' | 'flat'", 'How the network reads a Box with several axes'],
   memory: ['number', 'The units of a GRU, for a partially observable environment'],
   frameStack: [
     'number | string | readonly string[] | Readonly<Record<string, number>>',

@@ -90,6 +90,15 @@ export const GRID_SIDE_MAX = 32
 export const NUMBER_MAX = 9e18
 
 /**
+ * Stands for a value that is not finite, or above NUMBER_MAX, in a part that may be an image (wrappers/holes.ts). It is 2 to the power of
+ * -100, which acts like 0 and is no environment's own value.
+ */
+export const HOLE = 7.888609052210118e-31
+
+/** A part may have holes if two neighbouring axes are at least this long. Most tables are narrower. */
+export const HOLES_SIDE_MIN = 12
+
+/**
  * The number of vector steps with which a custom environment is tried before a run begins. PREFLIGHT_STEPS_MS is the time limit of those
  * steps in milliseconds. A fault that always occurs shows in the first steps.
  */

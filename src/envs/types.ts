@@ -9,6 +9,7 @@ import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
+import type { Contents } from './module/contents.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
 
@@ -64,6 +65,8 @@ export interface ObservationPart {
   readonly isAction?: true
   /** Set by the wrapper that has scaled an image, so that a buffer can store the values that the environment gave. */
   readonly scaling?: ImageScaling
+  /** Set by the wrapper `image`: the number of frames that the environment itself has stacked, or 1. */
+  readonly ownFrames?: number
   /** Set by the wrapper `frameStack`: the last axis holds this many frames, oldest first. An episode begins with its first frame repeated. */
   readonly frames?: number
 }
@@ -488,6 +491,8 @@ export interface EnvironmentSpec {
   readonly storedSpaces?: readonly StoredSpaces[] | undefined
   /** For a Python environment that may not be rehearsed: the offsets (fit/offsets.ts) that its first observation calls for. */
   readonly firstOffsets?: Offsets | undefined
+  /** For an environment that may not be rehearsed: what its first observation showed. */
+  readonly glimpse?: readonly (Contents | null)[] | undefined
   /** The cost of a step on this machine, for a Python environment that was timed when Python first inspected it. */
   readonly stepCost?: StepCost | null
   /** The environment's numeric options by name. Absent if it has none, or does not declare them. */

@@ -81,7 +81,7 @@ export function planTask(task: Task): TaskPlan {
   const planned = task.network ?? networkFor(algorithm, besideActions(plan, wrapped.observationSpace), wrapped)
   const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
   requireAsymmetric(task, network, seen.observationSpace)
-  requireLayout(task, network)
+  requireLayout(task, network, wrappers)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
   const unfitted = tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen, wrapped.actionSpace)

@@ -34,7 +34,7 @@ export interface TaskChoices {
   readonly network?: NetworkSpec
   /** The activation of the dense layers. */
   readonly activation?: Activation
-  /** How the network reads two-dimensional observation parts. By default, each part's shape and contents decide. */
+  /** How the network reads observation parts with several axes. By default, each part's shape and contents decide. */
   readonly observationLayout?: ObservationLayout
   /** Log standard deviation of continuous actions at the start. */
   readonly logStdInit?: number

@@ -204,7 +204,7 @@ export interface PeerStatus extends InfoMetrics {
   /** The steps of all trusted peers. Present only with `--until total=N`. */
   readonly totalSteps?: number
   /** Explanations of the run's algorithm, and of its preset and network. Only the process that created the run has them. */
-  readonly choice?: { readonly algorithm: string; readonly settings: string; readonly schedule?: string }
+  readonly choice?: { readonly algorithm: string; readonly settings: string; readonly observation?: string; readonly schedule?: string }
   readonly swarm?: SwarmTotals
   /** The speed-up over a single peer. Absent if there is only one peer, or if no peer's speed was measured while it trained alone. */
   readonly gain?: Gain

@@ -3,6 +3,7 @@
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
 import { actionRowSize, writeActionRow } from '../envs/wrappers/action-row.ts'
 import { presentRows } from '../envs/wrappers/columns.ts'
+import { scaleImage } from '../envs/wrappers/image-scale.ts'
 import { interleave } from '../envs/wrappers/planes.ts'
 import { pushFrame, stackedWidth } from '../envs/wrappers/stacking.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
@@ -42,6 +43,10 @@ export function stagesOf(observe: readonly ObservationStage[], width: number, wa
   let wide = width
   return observe.map((stage) => {
     if (stage.kind === 'transpose') return copying(wide, (values, source) => interleave(stage, source, values))
+    if (stage.kind === 'image') {
+      requireLength('image', { length: Math.min(stage.size, wide - stage.from) }, stage.size)
+      return copying(wide, (values) => scaleImage(stage, values))
+    }
     if (stage.kind === 'append') {
       const { from, size } = stage
       requireLength('copy', { length: Math.min(size, wide - from) }, size)

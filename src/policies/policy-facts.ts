@@ -14,6 +14,7 @@ import { type ActionBounds, boundsWithin, type Reach, UNBOUNDED } from '../envs/
 import { isConstant, resolveColumns, sampleSize } from '../envs/wrappers/columns.ts'
 import { copiedRun } from '../envs/wrappers/copy-part.ts'
 import { gridOf } from '../envs/wrappers/grid.ts'
+import { imageOf } from '../envs/wrappers/image.ts'
 import { actionRowOf } from '../envs/wrappers/last-action.ts'
 import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
@@ -63,10 +64,11 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0], names))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
     if (wrapper.id === 'copyPart') observe.push({ kind: 'append', ...copiedRun(inner.observationSpace, wrapper.options) })
-    const shapeOf = wrapper.id === 'grid' ? gridOf : wrapper.id === 'table' ? tableOf : null
+    const shapeOf = { grid: gridOf, table: tableOf, image: imageOf }[wrapper.id]
     const planes = shapeOf?.(inner.observationSpace, wrapper.options).planes ?? null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'lastAction') observe.push({ kind: 'lastAction', ...actionRowOf(inner.actionSpace, wrapper.options) })
+    if (wrapper.id === 'image') observe.push({ kind: 'image', ...imageOf(inner.observationSpace, wrapper.options).scale })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
     if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
     if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))

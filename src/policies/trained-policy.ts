@@ -4,6 +4,7 @@
  */
 
 import { subtractOffsets } from '../envs/fit/offsets.ts'
+import { HOLE } from '../envs/limits.ts'
 import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
 import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
@@ -193,8 +194,10 @@ class NetworkPolicy implements TrainedPolicy {
     for (let i = 0; i < this.#width; i++) {
       // JSON turns NaN into null, which a typed array would store as 0.
       const value = observation[i] === null ? null : this.#observed[i]
-      if (!Number.isFinite(value))
-        throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
+      if (Number.isFinite(value) && value !== HOLE) continue
+      if (this.facts.observe.some((stage) => stage.kind === 'image' && i >= stage.from && i < stage.from + stage.size)) continue
+      const shown = value === HOLE ? 'NaN or infinite' : value
+      throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${shown}, not a finite number.`)
     }
     const seen = this.#offsets && subtractOffsets(Float64Array.from(observation), this.#offsets, this.facts.sequences ?? [], beyond)
     if (seen) this.#observed.set(seen)

@@ -62,6 +62,18 @@ export type ObservationStage =
       /** The inputs that never varied, by their index in `mean`. They become 0. */
       readonly constants?: readonly { readonly at: number; readonly name: string }[]
     }
+  /**
+   * Computes (x - centre) / spread for a channels-last image, with one entry of each list for each channel. Beforehand, `fills` replace 0
+   * and the values that are not finite. A result y beyond ±8 becomes ±(8 + ln(|y| - 7)).
+   */
+  | {
+      readonly kind: 'image'
+      readonly from: number
+      readonly size: number
+      readonly centres: readonly number[]
+      readonly spreads: readonly number[]
+      readonly fills: readonly number[]
+    }
   /** Scales the values of each image from [`low`, `high`] to [0, 1]. */
   | {
       readonly kind: 'scale'
@@ -74,8 +86,8 @@ export type ObservationStage =
    * continuous action, mapped linearly from its `bounds` in the environment's units to [-1, 1]. A null bound leaves the action as it is.
    */
   | { readonly kind: 'lastAction'; readonly choices: readonly number[]; readonly bounds: readonly (readonly [number, number] | null)[] }
-  /** Transposes a grid of `size` values from channels-first to channels-last. */
-  | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number }
+  /** Transposes a grid of `size` values from channels-first to channels-last. With `depth`, it is [channels, cells, depth] before. */
+  | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number; readonly depth?: number }
   /**
    * Frame stacking: joins the episode's last `frames` observations along the last axis, oldest first. Each observation has `depth` values
    * on that axis.

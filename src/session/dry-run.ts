@@ -53,7 +53,9 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
     : ''
   const yaml = stringify(printed, { aliasDuplicateObjects: false })
   const noted = rule === 'changes' ? yaml.replace(/^ {2}averaging:$/m, `$& # ${CHANGES_NOTE}`) : yaml
-  const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
+  const chosen = choice
+    ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n${choice.observation ? `# observation: ${choice.observation}\n` : ''}`
+    : ''
   return noted + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
 }
 

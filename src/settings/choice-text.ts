@@ -1,6 +1,8 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
+import { describedVector } from '../envs/fit/described.ts'
 import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
+import { wrapFor } from '../envs/wrappers/upgrade-images.ts'
 import { actionsIn } from '../learn/defaults/history.ts'
 import { type Planned, suggestedAlgorithm } from '../learn/defaults/slow-steps.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
@@ -12,12 +14,15 @@ import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec } from '../ports/model.
 import type { Architecture } from '../ports/tensors.ts'
 import { assignedName, assignment, flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
+import { observationText } from './observation-text.ts'
 import { isEntry } from './sb3/entry.ts'
 
 export interface ChoiceText {
   readonly algorithm: string
   /** The preset and the policy's network. */
   readonly settings: string
+  /** How each part of the observation is read. Absent for a single vector. */
+  readonly observation?: string
   /** Says when the learning rate reaches its final value. Present only for a run with a time limit. */
   readonly schedule?: string
 }
@@ -58,9 +63,12 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
   const isWindow = isDense && newRun.survey?.contents?.some((part) => part?.isWindow) === true
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
+  const { observationSpace } = wrapFor(network.input, describedVector(newRun.environment, newRun.environmentOptions), wrappers)
+  const observation = observationText(observationSpace, wrappers)
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
     settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(plan.wrappers)}${historyText(plan, newRun)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
+    ...(observation && { observation }),
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

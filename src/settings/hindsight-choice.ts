@@ -100,7 +100,7 @@ export function wrapperObstacle(run: Task): string | null {
       id === 'clipRewards' ||
       (id === 'normaliseRewards' && !options.deferred) ||
       (id === 'normaliseObservations' && normalisationOf(run.algorithm, run.hyperparameters) !== 'deferred') ||
-      (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
+      ((id === 'grid' || id === 'image') && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
       (id === 'frameStack' && stacksGoals(wrappers, inner)),
   )
   return changing === undefined ? null : `the wrapper ${changing.id} changes goals or rewards before they are stored`

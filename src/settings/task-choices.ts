@@ -11,7 +11,7 @@
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             the units of a GRU after those layers
  *   activation=relu                                       the activation of the dense layers
- *   observationLayout=table                               how two-dimensional observations are read: table, grid or flat
+ *   observationLayout=table                               how a Box with several axes is read: table, grid, image or flat
  *   logStdInit=-1                                         the initial log standard deviation of continuous actions
  *
  * In a settings file they may also be lists, including those that `grapevine start --dry-run` prints: wrappers as { id, options }, and
@@ -70,7 +70,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const observationLayout = read(
     'observationLayout',
     (value) => OBSERVATION_LAYOUTS.find((name) => name === value) ?? null,
-    'table, grid or flat',
+    'table, grid, image or flat',
   )
   const logStdInit = assignedBetween('logStdInit', assigned, ...LOG_STD_INIT_RANGE, faults)
   const { wrappers: innerWrappers = [] } = readEnvWrappers(assigned.env_wrapper ?? null)

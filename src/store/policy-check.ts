@@ -86,7 +86,17 @@ function isObservationStage(stage: unknown): stage is object {
       isListOf(stage.choices, isSize) && isListOf(stage.bounds, (pair) => pair === null || (isListOf(pair, isNumber) && pair.length === 2))
     )
   if (kind === 'append') return isRun(stage)
-  if (kind === 'transpose') return isRun(stage) && isSize(stage.channels) && Number(stage.size) % stage.channels === 0
+  const divides = (count: unknown) => isRun(stage) && isSize(count) && Number(stage.size) % count === 0
+  if (kind === 'transpose') return isSize(stage.channels) && isSize(depth ?? 1) && divides(stage.channels * Number(depth ?? 1))
+  if (kind === 'image') {
+    const { centres, spreads, fills } = stage
+    const { length } = Object(centres)
+    return (
+      divides(length) &&
+      [centres, spreads, fills].every((list) => isListOf(list, isNumber) && list.length === length) &&
+      !Object(spreads).includes(0)
+    )
+  }
   if (kind === 'scale')
     return isListOf(pictures, (each) => isRun(each) && isObject(each) && isNumber(each.low) && isNumber(each.high) && each.low < each.high)
   if (runs !== undefined && !isListOf(runs, (run) => isRun(run) && isSize(Object(run).columns ?? 1))) return false

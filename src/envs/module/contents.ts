@@ -1,9 +1,11 @@
 /**
- * Examines the first observations of the survey, which plays random steps before a run starts (envs/rehearsal). For each two- or
- * three-dimensional part of the observation, it finds properties that the part's shape and bounds do not reveal.
+ * Examines the first observations of the survey, which plays random steps before a run starts (envs/rehearsal). For each part of the
+ * observation that has several axes, it finds properties that the part's shape and bounds do not reveal.
  */
+import { HOLE, PICTURE_SIDE_MIN } from '../limits.ts'
 import type { BoxSpace, VectorBuffers } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
+import { type ImageAxes, imageAxes, MEASURED_OBSERVATIONS, type Pixels, PixelWatch } from './pixels.ts'
 import { type RowFindings, RowWatch } from './rows.ts'
 
 export interface Contents extends RowFindings {
@@ -13,6 +15,10 @@ export interface Contents extends RowFindings {
   readonly largest: number
   /** For an image: true if consecutive frames of an episode are no more alike than any two frames. */
   readonly hasUnrelatedFrames: boolean
+  /** Set if the part has a shape that an image could have. */
+  readonly pixels?: Pixels
+  /** Set if the environment returned values that are not finite. */
+  readonly hasHoles?: true
 }
 
 /** The number of observations examined. It is fixed so that the result does not depend on the machine's speed. */
@@ -27,6 +33,9 @@ const RELATED_FROM = 0.35
 /** The fewest pairs of consecutive frames from which a correlation is meaningful. */
 const LEAST_PAIRS = 16
 
+/** An image is also followed in this many blocks along each side, in which the noise of single pixels averages out. */
+const BLOCKS = 4
+
 /** Collects the `Contents` of each observation part from the first environment of a vector environment. */
 export class ContentsWatch {
   readonly #parts
@@ -36,12 +45,23 @@ export class ContentsWatch {
     this.#parts = spansOf(space).map((span, i) => {
       const axes = axesOf(space, i)
       const rowWatch = axes.length === 2 && span.kind === 'vector' && !span.rows?.isSequence ? new RowWatch(span.size, axes[1]!) : null
-      return axes.length < 2 ? null : { ...span, values: new Set<number>(), largest: 0, series: [] as Series[], rowWatch }
+      if (axes.length < 2) return null
+      const image = span.rows?.isSequence ? null : imageAxes(axes, span.kind === 'picture')
+      const pixelWatch = image && new PixelWatch(image, space.high[span.from]! - space.low[span.from]!)
+      return { ...span, values: new Set<number>(), largest: 0, hasHoles: false, series: [] as Series[], rowWatch, image, pixelWatch }
     })
   }
 
   get wantsMore(): boolean {
     return this.#seen < WATCHED_OBSERVATIONS && this.#parts.some((part) => part !== null)
+  }
+
+  /** Whether an image's scale would still change with further observations. These must be played however long they take. */
+  get needsMore(): boolean {
+    const mayBeImage = ({ height, width }: ImageAxes) => Math.min(height, width) >= PICTURE_SIDE_MIN
+    return (
+      this.#seen < MEASURED_OBSERVATIONS && this.#parts.some((part) => part?.image && (part.kind === 'picture' || mayBeImage(part.image)))
+    )
   }
 
   /** One entry per observation part; null for a one-dimensional part. */
@@ -50,7 +70,12 @@ export class ContentsWatch {
       if (part === null) return null
       const varying = part.series.filter((series) => series.varies)
       const hasUnrelatedFrames = !this.wantsMore && varying.length > 0 && varying.every((series) => series.isUnrelated)
-      return { hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames, ...part.rowWatch?.findings }
+      const pixels = this.#seen > 0 && part.pixelWatch?.pixels
+      return {
+        ...{ hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames, ...part.rowWatch?.findings },
+        ...(pixels && { pixels }),
+        ...(part.hasHoles && { hasHoles: true }),
+      }
     })
   }
 
@@ -64,11 +89,13 @@ export class ContentsWatch {
         if (part.values.size <= FEW_VALUES) part.values.add(value)
         part.largest = Math.max(part.largest, Math.abs(value))
       }
+      part.hasHoles ||= frame.includes(HOLE)
+      part.pixelWatch?.add(frame, continues)
       part.rowWatch?.add(frame, continues)
-      if (part.kind !== 'picture') continue
+      if (part.image === null) continue
       // A small, fast object covers entirely different pixels in consecutive frames, but is still nearby. So the image's first moments,
       // which follow the object's position, are tracked too.
-      for (const [i, values] of [frame, ...firstMoments(frame, part.shape)].entries()) {
+      for (const [i, values] of [frame, ...summaries(frame, part.image)].entries()) {
         part.series[i] ??= new Series(values.length)
         part.series[i].add(values, continues)
       }
@@ -76,15 +103,27 @@ export class ContentsWatch {
   }
 }
 
-/** The image's first moments: the brightness-weighted offsets below the centre and to the right of it. */
-function firstMoments(frame: Float32Array, [height = 1, width = 1, channels = 1]: readonly number[]): readonly [number][] {
-  let [down, right] = [0, 0]
-  for (let i = 0; i < frame.length; i++) {
-    const pixel = Math.floor(i / channels)
-    down += frame[i]! * (Math.floor(pixel / width) - (height - 1) / 2)
-    right += frame[i]! * ((pixel % width) - (width - 1) / 2)
+/**
+ * The image's first moments, which are the brightness-weighted offsets below the centre and to the right of it, and the mean of each
+ * block. Those means leave out zeros, which may be holes.
+ */
+function summaries(frame: Float32Array, { planes, height, width, channels }: ImageAxes): readonly ArrayLike<number>[] {
+  const [sums, counts] = [new Float64Array(BLOCKS * BLOCKS), new Float64Array(BLOCKS * BLOCKS)]
+  const depth = channels / planes
+  let [down, right, i] = [0, 0, 0]
+  for (let line = 0; line < planes * height; line++) {
+    const row = line % height
+    for (let column = 0; column < width; column++) {
+      const block = Math.floor((row * BLOCKS) / height) * BLOCKS + Math.floor((column * BLOCKS) / width)
+      for (const end = i + depth; i < end; i++) {
+        down += frame[i]! * (row - (height - 1) / 2)
+        right += frame[i]! * (column - (width - 1) / 2)
+        sums[block]! += frame[i]!
+        counts[block]! += Number(Math.abs(frame[i]!) > HOLE)
+      }
+    }
   }
-  return [[down], [right]]
+  return [[down], [right], sums.map((sum, block) => sum / Math.max(1, counts[block]!))]
 }
 
 /** The autocorrelation of vectors, from their successive differences and their variance [von Neumann 1941]. */

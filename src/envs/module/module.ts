@@ -20,7 +20,7 @@ export function registerModule(
   exported: Exported,
   version: string,
   masked?: boolean,
-  known: Pick<EnvironmentEntry, 'loadedVersion' | 'origin' | 'files' | 'inThreads' | 'players' | 'goals' | 'isRemote'> = {},
+  known: Pick<EnvironmentEntry, 'loadedVersion' | 'origin' | 'files' | 'inThreads' | 'players' | 'goals' | 'isRemote' | 'glimpse'> = {},
   idSuffix = '',
 ): string {
   const { id, ...parts } = moduleParts(file, exported)

@@ -7,10 +7,10 @@ import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'
 import { subtractOffsets, withOpenOffsets } from '../fit/offsets.ts'
-import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
+import { HOLE, NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom, tooManyRows } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
-import { sequencesIn } from '../wrappers/spans.ts'
+import { holeTest, sequencesIn } from '../wrappers/spans.ts'
 import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
 import { type Cell, type Piece, type RowsError, sequencePiece, unsetRows, widthOf } from './sequences.ts'
@@ -20,7 +20,7 @@ export interface ObservationForm {
   readonly space: BoxSpace
   /**
    * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws the error `observation` if the
-   * observation does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds
+   * observation does not fit the space, or has a value that is non-finite or too large where it may not become HOLE. Throws `too_many_rows` if a sequence exceeds
    * `maxRows`, unless `beyond` is given. Each sequence then appends one list to `beyond`, with the values of the rows that did not fit,
    * without their presence flags.
    */
@@ -89,6 +89,7 @@ function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsErr
       : { parts: pieces.map(({ part }) => part) }),
   }
   const simple = alone && only.asItIs && leaves[0]!.path.length === 0
+  const mayBeHole = holeTest(space)
   const filled = <Row extends Float32Array | Float64Array>(row: Row, observation: unknown, beyond?: number[][]): Row => {
     if (row !== observation) {
       let at = 0
@@ -97,9 +98,15 @@ function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsErr
         at += piece.size
       }
     }
-    requireNumbers(row)
-    beyond?.forEach(requireNumbers)
-    return row
+    let mended = row
+    for (let i = nextWrong(row, 0); i >= 0; i = nextWrong(row, i + 1)) {
+      if (!mayBeHole(i)) throw noNumber(row, i)
+      // The environment's own array stays as it is.
+      if (mended === observation) mended = row.slice() as Row
+      mended[i] = HOLE
+    }
+    for (const rows of beyond ?? []) if (nextWrong(rows, 0) >= 0) throw noNumber(rows, nextWrong(rows, 0))
+    return mended
   }
   return {
     space: noteDeclaration(space, declared),
@@ -268,11 +275,13 @@ function requireAxes(value: unknown, shape: readonly number[], name: string): vo
     throw wrongObservation(`"${name}" of shape [${axes}], but its space has [${shape}]; correct one of them.`)
 }
 
-function requireNumbers(row: ArrayLike<number>): void {
-  for (let i = 0; i < row.length; i++) {
-    const value = row[i]!
-    if (value <= NUMBER_MAX && value >= -NUMBER_MAX) continue
-    const why = Number.isFinite(value) ? 'too large to learn from' : 'not a finite number'
-    throw new GrapevineError('observation', 'local', `Element ${i} of the environment's observation is ${value}, ${why}.`, { element: i })
-  }
+/** The index of the first value from `start` on that is not finite or too large, or -1. */
+function nextWrong(row: ArrayLike<number>, start: number): number {
+  for (let i = start; i < row.length; i++) if (!(Math.abs(row[i]!) <= NUMBER_MAX)) return i
+  return -1
+}
+
+function noNumber(row: ArrayLike<number>, i: number): GrapevineError {
+  const why = Number.isFinite(row[i]) ? 'too large to learn from' : 'not a finite number'
+  return new GrapevineError('observation', 'local', `Element ${i} of the environment's observation is ${row[i]}, ${why}.`, { element: i })
 }

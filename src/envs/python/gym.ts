@@ -3,9 +3,11 @@
  * same synchronous interface as all other environments; starting and restarting those processes is hidden.
  */
 
+import { inflateSync } from 'node:zlib'
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { OFFSETS } from '../fit/offsets.ts'
+import { ContentsWatch } from '../module/contents.ts'
 import type { Options } from '../options.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
@@ -18,7 +20,7 @@ import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
 import { isGame } from './tasks/atari.ts'
 import { describePadded, isDescribed } from './tasks/description.ts'
-import { type Description, measuredCost } from './tasks/form.ts'
+import { type Description, measuredCost, observationSpaceOf } from './tasks/form.ts'
 import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
@@ -100,6 +102,14 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     },
     get actionNames() {
       return facts().actionNames ?? undefined
+    },
+    get glimpse() {
+      const { firstObservation } = facts()
+      if (firstObservation === undefined) return undefined
+      const observations = new Float32Array(Uint8Array.from(inflateSync(Buffer.from(firstObservation, 'base64'))).buffer)
+      const watch = new ContentsWatch(observationSpaceOf(facts()))
+      watch.hear({ observations, terminated: Uint8Array.of(0), truncated: Uint8Array.of(0) })
+      return watch.contents
     },
     get firstOffsets() {
       return facts().firstOffsets

@@ -116,7 +116,7 @@ export function record(
   const usual = trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS
   const steps = repeats?.actions.length ?? most ?? usual
   const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
-  const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
+  const isWatching = () => most === undefined && watch.wantsMore && (isPatient || watch.needsMore || inLongerTime())
   const isUsualDue = () =>
     [repeats, isPatient && trusted, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
   const inWholeTime = forMs(isPatient ? PREFLIGHT_STEPS_MS : WHOLE.ms, nowMs)
@@ -148,7 +148,7 @@ export function record(
   }
   const isUsual = !watch.wantsMore && !lacksEpisodes() && (steps === usual || actions.length < Math.min(steps, usual))
   const stepMs = sample.stepMs / vector.count
-  const seen = { contents: watch.contents, outside: bounds.outside, levels: inputs.levels }
+  const seen = { contents: repeats ? [] : watch.contents, outside: bounds.outside, levels: inputs.levels }
   return { ...seen, sample, actions, rows, digests, stepMs, usualSteps, endsSoon, isUsual }
 }
 

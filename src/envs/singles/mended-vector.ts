@@ -4,9 +4,10 @@
  * reward 0.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { NUMBER_MAX } from '../limits.ts'
+import { HOLE, NUMBER_MAX } from '../limits.ts'
 import { isPromise } from '../module/promises.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { holeTest } from '../wrappers/spans.ts'
 import { KeptRows } from './kept-rows.ts'
 import { closeBroken, Patience } from './patience.ts'
 
@@ -49,6 +50,7 @@ class MendedVector implements VectorEnvironment {
   readonly #tell: (message: string) => void
   readonly #patience: Patience
   readonly #kept: KeptRows
+  readonly #mayBeHole: (index: number) => boolean
   #seed = 0
 
   constructor(make: () => VectorEnvironment, first: VectorEnvironment, name: string, tell: (message: string) => void) {
@@ -56,6 +58,7 @@ class MendedVector implements VectorEnvironment {
     this.count = count
     this.observationSpace = observationSpace
     this.actionSpace = actionSpace
+    this.#mayBeHole = holeTest(observationSpace)
     this.#kept = new KeptRows(first)
     this.actionMasks = this.#kept.actionMasks
     this.team = this.#kept.team
@@ -100,7 +103,12 @@ class MendedVector implements VectorEnvironment {
   }
 
   #see(observations: Float32Array): void {
-    for (const value of observations) requireNumber('observation', value)
+    const width = this.observationSpace.low.length
+    for (let i = 0; i < observations.length; i++) {
+      if (Math.abs(observations[i]!) <= NUMBER_MAX) continue
+      if (this.#mayBeHole(i % width)) observations[i] = HOLE
+      else requireNumber('observation', observations[i]!)
+    }
     this.#kept.keepCurrent(this.inner, observations)
   }
 

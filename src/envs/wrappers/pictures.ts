@@ -14,10 +14,10 @@ export interface Brightness extends Pick<Span, 'from' | 'size'> {
   readonly high: number
 }
 
-/** The value range of every image part that has finite bounds. */
+/** The value range of every image part that has finite bounds, and that no wrapper has scaled yet. */
 export function brightnesses(space: BoxSpace): readonly Brightness[] {
   return spansOf(space)
-    .filter(({ kind }) => kind === 'picture')
+    .filter(({ kind }, i) => kind === 'picture' && space.parts![i]!.scaling === undefined)
     .map(({ from, size }) => {
       const [lows, highs] = [space.low.subarray(from, from + size), space.high.subarray(from, from + size)]
       return { from, size, low: lows.reduce((a, b) => Math.min(a, b)), high: highs.reduce((a, b) => Math.max(a, b)) }

@@ -1,16 +1,23 @@
 /** Transposes channels-first images to channels-last, for the wrappers and for trained policies. */
 
-/** A channels-first image within a flat row: `size` values starting at index `from`. */
+/**
+ * A channels-first image within a flat row: `size` values starting at index `from`. With `depth`, each of the `channels` has that many
+ * values for a pixel, as a stack of colour frames [frames, height, width, 3] has.
+ */
 export interface Planes {
   readonly from: number
   readonly size: number
   readonly channels: number
+  readonly depth?: number
 }
 
 /** Copies the channels-first image in `source` to the same position in `target`, and transposes it to channels-last. */
-export function interleave({ from, size, channels }: Planes, source: ArrayLike<number>, target: Float32Array | number[]): void {
-  const cells = size / channels
-  for (let c = 0; c < channels; c++) for (let i = 0; i < cells; i++) target[from + i * channels + c] = source[from + c * cells + i]!
+export function interleave({ from, size, channels, depth = 1 }: Planes, source: ArrayLike<number>, target: Float32Array | number[]): void {
+  const [length, stride] = [size / channels, channels * depth]
+  for (let c = 0; c < stride; c++) {
+    let at = from + Math.floor(c / depth) * length + (c % depth)
+    for (let to = from + c; to < from + size; to += stride, at += depth) target[to] = source[at]!
+  }
 }
 
 /** A copy of `values` in which the image that `planes` locates is transposed to channels-last. */

@@ -1,5 +1,6 @@
 /** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
 import type { SequenceFacts } from '../../ports/policy.ts'
+import { HOLES_SIDE_MIN } from '../limits.ts'
 import type { BoxSpace } from '../types.ts'
 
 /** The shape of a table that is normalised by column: all rows share one mean and variance for each column. */
@@ -47,6 +48,18 @@ export function sequencesIn(space: BoxSpace): SequenceFacts[] {
 export function axesOf(space: BoxSpace, part: number): readonly number[] {
   const { axes, shape } = space.parts?.[part] ?? space
   return axes ?? shape
+}
+
+/** The indices of the parts whose values that are not finite become HOLE (holes.ts), as with `may_have_holes` in observations.py. */
+export function partsWithHoles(space: BoxSpace): number[] {
+  const hasSides = (axes: readonly number[]) => axes.some((length, i) => Math.min(length, axes[i + 1] ?? 0) >= HOLES_SIDE_MIN)
+  return spansOf(space).flatMap(({ rows }, part) => (!rows?.isSequence && hasSides(axesOf(space, part)) ? part : []))
+}
+
+/** Whether an index of a flat observation lies in one of the `partsWithHoles`. */
+export function holeTest(space: BoxSpace): (index: number) => boolean {
+  const spans = partsWithHoles(space).map((part) => spansOf(space)[part]!)
+  return (index) => spans.some(({ from, size }) => index >= from && index < from + size)
 }
 
 /**

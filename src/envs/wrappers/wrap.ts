@@ -15,6 +15,8 @@ import { asOnlyPart, markCriticOnly } from './critic-only.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { penaliseFaults } from './fault-penalty.ts'
 import { asGrid } from './grid.ts'
+import { unmendedParts, watchHoles } from './holes.ts'
+import { asImage } from './image.ts'
 import { appendLastAction } from './last-action.ts'
 import { type FaultAccount, type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
@@ -49,6 +51,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   clipRewards,
   frameStack: stackFrames,
   lastAction: appendLastAction,
+  image: asImage,
   scalePictures,
   grid: asGrid,
   table: asTable,
@@ -170,11 +173,13 @@ export function wrapVector(
 /** The penalty for faults follows screenOutliers, so that no absurd reward sets its size, and no penalty is taken for an outlier. */
 function layersOf(
   uses: readonly WrapperUse[],
-  { finalInfo, taskReward }: VectorEnvironment,
+  { finalInfo, taskReward, observationSpace }: VectorEnvironment,
 ): { wrap: Wrap; options: WrapperUse['options'] }[] {
   const layers = uses.map(({ id, options }) => ({ wrap: findWrapper(id), options }))
   const own = [...(taskReward ? [reportTaskRewards] : []), ...(finalInfo ? [penaliseFaults] : [])].map((wrap) => ({ wrap, options: {} }))
   layers.splice(uses.findIndex(({ id }) => id === 'screenOutliers') + 1, 0, ...own)
+  const unmended = unmendedParts(observationSpace, uses)
+  if (unmended.length > 0) layers.unshift({ wrap: (inner, _, context) => watchHoles(unmended, inner, context), options: {} })
   return layers
 }
 

@@ -10,7 +10,7 @@ import { assignedName } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Task } from '../task.ts'
-import { needsFrames } from './shapes.ts'
+import { needsFrames } from './images.ts'
 import { boundedActions, hasSquashedDefaults, squashedReach } from './useful-range.ts'
 
 /** The frames of a camera by default, and of a part that the user names without a number. */

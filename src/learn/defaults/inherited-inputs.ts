@@ -22,13 +22,13 @@ import { hasTables } from '../networks/tables.ts'
 import type { Task } from '../task.ts'
 import { criticOnlyMarks, withMarks } from './critic-only.ts'
 import { actionsIn, framesIn, mostFramesIn, suitedFrames, USUAL_FRAMES, unstackedSpace, withHistory, withStack } from './history.ts'
+import { needsFrames } from './images.ts'
 import { OF_OBSERVATIONS } from './inherited.ts'
 import { withCriticParts } from './inherited-actor.ts'
 import { type Labelled, type Rewired, rewired } from './inherited-layers.ts'
 import { type MatchedParts, matchedParts } from './matched-parts.ts'
 import { normalisationOf } from './normalisers.ts'
-import { needsFrames } from './shapes.ts'
-import { scaledLate, WRAPPERS } from './wrappers.ts'
+import { defaultImages, scaledLate, WRAPPERS } from './wrappers.ts'
 
 const NORMALISER = 'normaliseObservations'
 
@@ -131,19 +131,24 @@ function readingHere(before: Reading, { sources, names }: MatchedParts, { inner,
   const moved = before.wrappers.flatMap((wrapper) => {
     if (wrapper.id === 'frameStack') return { id: wrapper.id, options: { frames: 1 } }
     if (wrapper.id === 'criticOnly' || wrapper.id === 'onlyPart') return []
-    if (wrapper.id !== 'grid' && wrapper.id !== 'openBounds') return wrapper
+    if (!['grid', 'openBounds', 'image'].includes(wrapper.id)) return wrapper
     const part = sources.indexOf(Number(wrapper.options.part ?? 0))
     return part < 0 ? [] : { ...wrapper, options: { ...wrapper.options, part } }
   })
-  const space = inner.observationSpace
+  const images = defaultImages(run, { isTuned: run.isEntry === true }, inner).filter(({ options }) => sources[Number(options.part)]! < 0)
+  const space = wrapVector(inner, [...images, ...moved.filter(({ id }) => id === 'image')]).observationSpace
   const [open, scaled] = [openVectors(space).map(({ from }) => from), new Set(normalisedInputs(before).map(({ part }) => part))]
+  const trainedSpace = wrapVector(
+    before.inner,
+    before.wrappers.filter(({ id }) => id === 'image'),
+  ).observationSpace
   // A normaliser that a part of training went without would change that part.
-  const mayNormalise = scaled.size > 0 || openVectors(before.inner.observationSpace).length === 0
+  const mayNormalise = scaled.size > 0 || openVectors(trainedSpace).length === 0
   const isNormalised = (from: number, part: number) =>
     sources[part]! >= 0 ? scaled.has(ids[part]!) : mayNormalise && (open.includes(from) || survey?.narrow?.some((one) => one.part === part))
   const normalised = spansOf(space).flatMap(({ kind, from }, part) => (kind === 'vector' && isNormalised(from, part) ? { from, part } : []))
   const opened = normalised.filter(({ from }) => !open.includes(from)).map(({ part }) => ({ id: 'openBounds', options: { part } }))
-  const hadImages = spansOf(before.inner.observationSpace).some(({ kind }) => kind === 'picture')
+  const hadImages = spansOf(trainedSpace).some(({ kind }) => kind === 'picture')
   const has = (id: string) => moved.some((wrapper) => wrapper.id === id)
   const needs: Readonly<Record<string, boolean>> = {
     scalePictures: brightnesses(space).length > 0 && (has('scalePictures') || !hadImages),
@@ -151,7 +156,9 @@ function readingHere(before: Reading, { sources, names }: MatchedParts, { inner,
   }
   const addedAs = (id: string) => (needs[id] && !has(id) ? WRAPPERS.filter((wrapper) => wrapper.id === id) : [])
   const kept = moved.filter(({ id }) => needs[id] ?? true)
-  const unstacked = [...criticOnlyMarks(run), ...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept]
+  const isImage = ({ id }: WrapperUse) => id === 'image'
+  const first = [...images, ...kept.filter(isImage), ...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER)]
+  const unstacked = [...criticOnlyMarks(run), ...first, ...kept.filter((wrapper) => !isImage(wrapper))]
   // A part keeps its frames. A new one gets as many as the others have, or those of a first camera.
   const [trained, most] = [framesIn(before.wrappers, unstackedSpace(before.wrappers, before.inner)), mostFramesIn(before.wrappers)]
   const seen = unstackedSpace(unstacked, inner)

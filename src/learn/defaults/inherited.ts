@@ -18,6 +18,7 @@ import { mostFramesIn, OF_ACTIONS } from './history.ts'
 export const OF_OBSERVATIONS = [
   'criticOnly',
   'onlyPart',
+  'image',
   'openBounds',
   'table',
   'copyPart',

@@ -1,5 +1,5 @@
 /**
- * Decides which parts of an observation are tables or grids, and whether stacking frames helps. These pure functions never read the
+ * Decides which of the observation parts that are no images (images.ts) are tables or grids. These pure functions never read the
  * environment's name.
  */
 import { MAX_NETWORK_PARTS } from '../../engines/layout/limits.ts'
@@ -13,12 +13,12 @@ import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'
 import { isTable, linesUp } from '../networks/tables.ts'
 
-/** The ways in which a network can read a two-dimensional observation part that is not an image. */
-export const OBSERVATION_LAYOUTS = ['table', 'grid', 'flat'] as const
+/** The ways in which a network can read an observation part that has several dimensions. */
+export const OBSERVATION_LAYOUTS = ['table', 'grid', 'image', 'flat'] as const
 export type ObservationLayout = (typeof OBSERVATION_LAYOUTS)[number]
 
 /** What the survey (a few random steps before the run starts) found in each observation part. Empty without a survey. */
-type Seen = readonly (Contents | null)[]
+export type Seen = readonly (Contents | null)[]
 
 /** The smallest side of a grid, in cells. On a smaller one, a 3 x 3 kernel has nowhere to move. */
 const LEAST_SIDE = 4
@@ -35,9 +35,6 @@ const LARGEST_CODE = 32
 const CODE_SCALE = 4
 
 const BYTE_MAX = 255
-
-/** An image with more channels than a camera has is assumed to be several frames already. */
-const CAMERA_CHANNELS = 3
 
 export interface Grids {
   /** The grid wrappers with a known scale. They come before all other wrappers. */
@@ -128,17 +125,9 @@ export function besideGrids(plan: NetworkPlan, { parts = [] }: BoxSpace): Networ
   return parts.length > 1 && pictures.length > 0 && pictures.every(({ isGrid }) => isGrid) ? { ...plan, torso: SUMMARY, head: [] } : plan
 }
 
-/** Whether there is a camera image whose earlier frames may show motion. */
-export function needsFrames(space: BoxSpace, seen: Seen): boolean {
-  const { parts = [] } = space
-  return parts.some(
-    ({ kind, shape, isGrid, isCriticOnly }, i) =>
-      kind === 'picture' && !isGrid && !isCriticOnly && shape[2]! <= CAMERA_CHANNELS && !seen[i]?.hasUnrelatedFrames,
-  )
-}
-
-interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
+export interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
   readonly part: number
+  /** Whether the space declares an image, as bounds of 0 and 255 do. */
   readonly isImage: boolean
   /** Whether the channels come first. */
   readonly turned: boolean
@@ -150,18 +139,23 @@ interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
   readonly high: number
 }
 
-/** The observation parts of two or three dimensions that are not yet marked as tables. */
+/** The observation parts of two or three dimensions that no wrapper has yet made a table or an image. */
 function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
-  return spansOf(space).flatMap(({ kind, from, size }, part) => {
-    const axes = axesOf(space, part)
-    if ((axes.length !== 2 && axes.length !== 3) || (space.parts && isTable(space.parts[part]!))) return []
-    const isImage = kind === 'picture'
-    const { shape, turned } = isImage ? { shape: axes, turned: false } : imageShape(axes)
-    const [height = 0, width = 0] = shape
-    const [low, high] = [space.low, space.high].map((bounds) => commonValue(bounds.subarray(from, from + size))) as [number, number]
-    const { hasFewValues = false, largest = 0 } = seen[part] ?? {}
-    return [{ part, isImage, turned, height, width, hasChannels: axes.length === 3, low, high, hasFewValues, largest }]
+  return spansOf(space).flatMap((_, part) => {
+    const own = space.parts?.[part]
+    return [2, 3].includes(axesOf(space, part).length) && !(own && (isTable(own) || own.scaling)) ? candidateOf(space, seen, part) : []
   })
+}
+
+/** Describes a part that has several dimensions. */
+export function candidateOf(space: BoxSpace, seen: Seen, part: number): Candidate {
+  const [{ kind, from, size }, axes] = [spansOf(space)[part]!, axesOf(space, part)]
+  const isImage = kind === 'picture'
+  const { shape, turned } = isImage ? { shape: axes, turned: false } : imageShape(axes)
+  const [height = 0, width = 0] = shape
+  const [low, high] = [space.low, space.high].map((bounds) => commonValue(bounds.subarray(from, from + size))) as [number, number]
+  const { hasFewValues = false, largest = 0 } = seen[part] ?? {}
+  return { part, isImage, turned, height, width, hasChannels: axes.length > 2, low, high, hasFewValues, largest }
 }
 
 /**
@@ -176,7 +170,7 @@ function isLikeTable(array: Candidate, actions: Space, isWindow = false): boolea
 }
 
 /** Whether both axes look like spatial directions. Time series windows and tables are elongated, or have columns with different units. */
-function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Candidate): boolean {
+export function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Candidate): boolean {
   const side = Math.min(height, width)
   if (side < LEAST_SIDE || Math.max(height, width) > side * MOST_ASPECT[side < WIDE_FROM_SIDE ? 'narrow' : 'wide']) return false
   const isBounded = Number.isFinite(high - low)
@@ -186,7 +180,7 @@ function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Cand
 }
 
 /** Whether the values look like cell codes. Bytes can be codes even with an image's bounds, as in MiniGrid. */
-function hasCodes({ height, width, hasFewValues, largest }: Candidate): boolean {
+export function hasCodes({ height, width, hasFewValues, largest }: Candidate): boolean {
   return hasFewValues && largest > 0 && largest <= LARGEST_CODE && Math.max(height, width) <= GRID_SIDE_MAX
 }
 

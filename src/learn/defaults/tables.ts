@@ -68,12 +68,14 @@ function likeSource(found: Tables, source: readonly WrapperUse[], parts: number)
 }
 
 /** Throws `usage` if the user chose a layout that `network` does not have. */
-export function requireLayout(task: Choices, network: NetworkSpec): void {
+export function requireLayout(task: Choices, network: NetworkSpec, wrappers: readonly WrapperUse[]): void {
   const { observationLayout: layout } = task
-  if (layout === undefined || { table: hasTables(network), grid: isConvolutional(network), flat: !hasTables(network) }[layout]) return
+  const image = isConvolutional(network) && wrappers.some(({ id }) => id === 'image' || id === 'scalePictures')
+  if (layout === undefined || { table: hasTables(network), grid: isConvolutional(network), image, flat: !hasTables(network) }[layout])
+    return
   const why =
     layout === 'table' && !readsTables(task)
       ? `needs ${flag('engine', 'wasm')} and built-in layers`
-      : 'is for a Box of rows and columns that is no image, and that no preset, given wrapper or given network reads otherwise'
+      : `is for a Box of ${layout === 'image' ? 'at least 4 x 4 pixels' : 'rows and columns that is no image, and'} that no preset, given wrapper or given network reads otherwise`
   throw new GrapevineError('usage', 'local', `${assignment('observationLayout', layout)} ${why}; leave it out.`)
 }

@@ -19,10 +19,11 @@ import { CLASSIC_PRESET } from '../presets.ts'
 import type { Task } from '../task.ts'
 import { entryWrappers } from './entry.ts'
 import { USUAL_FRAMES, withHistory } from './history.ts'
+import { holesProblem, imagesIn, needsFrames, seenIn } from './images.ts'
 import { inheritedWrappers } from './inherited.ts'
 import { withActionRanges } from './inherited-units.ts'
 import { hasNarrowBounds, normalisationOf, SCREEN_OUTLIERS, withNormalisers, withValueNormaliser } from './normalisers.ts'
-import { gridsIn, needsFrames } from './shapes.ts'
+import { gridsIn } from './shapes.ts'
 import { tableWrappers } from './tables.ts'
 
 interface Basis {
@@ -37,8 +38,38 @@ interface Basis {
  * The wrappers, innermost first. The user's own list comes first in precedence, then the wrappers of the policy that the run starts from,
  * then those of a tuned preset, and last the defaults for the spaces. `withGamma` completes them once the run's gamma is known.
  */
-export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inner: VectorEnvironment): readonly WrapperUse[] {
+export function planWrappers(task: Task, basis: Basis, inner: VectorEnvironment): readonly WrapperUse[] {
+  const withImages = (images: readonly WrapperUse[]) => wrappersAfter(images, task, basis, inner)
+  const images = defaultImages(task, basis, inner)
+  const measured = withImages(images)
+  // A given network keeps the input that it was written for.
+  const fits =
+    images.length === 0 || !task.network || String(wrapVector(inner, measured).observationSpace.shape) === String(task.network.input)
+  const wrappers = fits ? measured : withImages([])
+  const problem = holesProblem(inner.observationSpace, seenIn(task), wrappers)
+  if (problem !== null) throw new GrapevineError('usage', 'local', problem)
+  return wrappers
+}
+
+/**
+ * The `image` wrappers of a new run. There are none for a game's boards, or where images keep Stable-Baselines3's scale of 0 to 1: with a
+ * tuned preset or an entry of rl-zoo3, in Atari games, and for a custom model.
+ */
+export function defaultImages(task: Task, { isTuned }: Pick<Basis, 'isTuned'>, inner: VectorEnvironment): readonly WrapperUse[] {
+  const { observationLayout: layout, network } = task
+  const isOwn = task.hasOwnModel || task.wrappers !== undefined || (network !== undefined && !isConvolutional(network))
+  const isUsual = layout !== 'image' && (inner.movers !== undefined || isAtari(task.environment, task.environmentOptions))
+  return isTuned || isOwn || isUsual ? [] : imagesIn(inner.observationSpace, inner.actionSpace, seenIn(task), layout)
+}
+
+function wrappersAfter(
+  images: readonly WrapperUse[],
+  task: Task,
+  { preset, isTuned, source }: Basis,
+  raw: VectorEnvironment,
+): readonly WrapperUse[] {
   const { algorithm, innerWrappers = [] } = task
+  const inner = images.length === 0 ? raw : wrapVector(raw, images)
   const normalisation = normalisationOf(algorithm, task.hyperparameters)
   // `tables` mark parts of the observation as rows, and `views` append flat or transposed copies of those parts.
   const { tables, views } = tableWrappers(task, inner, isTuned)
@@ -49,17 +80,21 @@ export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inn
     const first = [...opened, ...tables, ...views]
     const tabled = first.length === 0 ? inner : wrapVector(inner, first)
     const forSpaces = (readsLayout && layoutWrappers(task, tabled, misscaled)) || plainWrappers(normalisation, tabled, misscaled)
-    return { opened, tabled, forSpaces }
+    const isStill = images.length > 0 && !readsLayout && !needsFrames(tabled.observationSpace, task.survey?.contents ?? [])
+    return { opened, tabled, forSpaces: forSpaces.filter(({ id }) => !isStill || id !== 'frameStack') }
   }
   const declared = defaultsAfter([])
   const measured = isTuned ? declared : defaultsAfter(openedParts(task, declared))
   const { opened, tabled, forSpaces } = normalises(measured.forSpaces) ? measured : declared
   const own = isTuned ? tunedWrappers(task, preset, inner) : withRewardWrappers([...views, ...forSpaces], task, preset)
-  const usual = [...opened, ...tables, ...own]
+  const usual = [...images, ...opened, ...tables, ...own]
 
-  const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
+  const inherited = source && withActionRanges(inheritedWrappers(source, usual, raw), usual, source, inner.actionSpace)
   const outer = (task.wrappers ?? inherited ?? usual).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
-  const framed = withHistory(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task, inner)
+  // The options of the wrapper `image` describe the environment's own frames, so no wrapper of an entry may come before it.
+  const first = task.wrappers === undefined && innerWrappers.length > 0 ? outer.filter(({ id }) => id === 'image') : []
+  const all = [...first, ...innerWrappers, ...outer.filter((wrapper) => !first.includes(wrapper))]
+  const framed = withHistory(withNormalisers(all, task.normalisers, algorithm, normalisation), task, raw)
   requireJoinable(framed, tabled.observationSpace)
   return normalisation === 'deferred' ? scaledLate(framed) : framed
 }
@@ -82,10 +117,10 @@ function normalises(wrappers: readonly WrapperUse[]): boolean {
 function openedParts({ survey }: Task, { tabled: { observationSpace: space }, forSpaces }: Defaults): WrapperUse[] {
   const covered = normalises(forSpaces) ? normalisedSpans(space) : []
   return (survey?.narrow ?? []).flatMap(({ part, isWhole }) => {
-    const { from } = spansOf(space)[part]!
+    const { from, kind } = spansOf(space)[part]!
     const isCovered = covered.some((span) => from >= span.from && from < span.from + span.size)
     const isGrid = forSpaces.some(({ id, options }) => id === 'grid' && options.part === part)
-    return isCovered || (isGrid && !isWhole) ? [] : { id: 'openBounds', options: { part } }
+    return kind === 'picture' || isCovered || (isGrid && !isWhole) ? [] : { id: 'openBounds', options: { part } }
   })
 }
 
@@ -197,7 +232,7 @@ function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void
   const values = normalised(space)
   if (values <= NORMALISER_VALUES_MAX || !normalises(wrappers)) return
   const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
-  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (${assignment('wrappers', '...')}).`
+  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use the wrapper image for images, or leave it out (${assignment('wrappers', '...')}).`
   throw new GrapevineError('usage', 'local', message, { values })
 }
 

@@ -5,11 +5,11 @@
 
 import { isClipped } from '../../envs/fit/bounds.ts'
 import { subtractOffsets } from '../../envs/fit/offsets.ts'
-import { NUMBER_MAX } from '../../envs/limits.ts'
+import { HOLE, NUMBER_MAX } from '../../envs/limits.ts'
 import { MAX_ROWS, roomFor } from '../../envs/max-rows.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
-import { sequencesIn } from '../../envs/wrappers/spans.ts'
+import { holeTest, sequencesIn } from '../../envs/wrappers/spans.ts'
 import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import type { Offsets } from '../../ports/files.ts'
 import type { StoredSpaces } from '../../ports/policy.ts'
@@ -69,7 +69,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
     throw new Error(
       `the observations take ${byteSize(bytes)} as float32, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`,
     )
-  const observe = lessOffsets(table.writer('observations', seen, 'state'), spaces)
+  const observe = lessOffsets(table.writer('observations', seen, 'state', holeTest(spaces.observationSpace)), spaces)
   const act = table.writer('actions', acted, 'step')
   const reward = arrays.has('rewards') ? table.writer('rewards', [{ path: '', shape: [] }], 'step') : null
   const maskName = masked ? MASKS.find((name) => arrays.has(name)) : undefined
@@ -121,7 +121,7 @@ class Table {
    * Returns a function that copies one step of the arrays `name` into a flat row. If `of` is `state`, the arrays may have an extra row for
    * each episode's end, and their discrete values are one-hot encoded.
    */
-  writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
+  writer(name: string, columns: readonly Column[], of: 'state' | 'step', mayBeHole?: (index: number) => boolean): Writer {
     const sources = columns.map((wanted) => {
       const column = asFound(wanted, this.#arrays.get(name + wanted.path).shape.slice(1))
       return { column, room: product(wanted.shape), locate: this.#locator(name + column.path, column, of) }
@@ -139,7 +139,8 @@ class Table {
             `${this.#arrays.quoted(name + path)} has more than ${room / shape[1]!} rows; give ${assignment(MAX_ROWS, roomFor(shape[0]!))}`,
           )
         for (let i = 0; i < Math.min(size, room); i++) {
-          const value = data[index * size + placeOf(column, i, size)]!
+          const found = data[index * size + placeOf(column, i, size)]!
+          const value = !(Math.abs(found) <= NUMBER_MAX) && choices === undefined && mayBeHole?.(to) ? HOLE : found
           const problem = valueProblem(value, choices, i)
           if (problem !== null) throw badStep(span, step, `${this.#arrays.quoted(name + path)} has ${value}, ${problem}`)
           const counted = value - (choices?.starts[i] ?? 0)

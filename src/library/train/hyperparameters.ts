@@ -177,8 +177,8 @@ export interface Hyperparameters {
   readonly numMinibatches?: Value
   /** Steps of each environment per rollout. */
   readonly numSteps?: number
-  /** How the network reads a two-dimensional observation. */
-  readonly observationLayout?: 'table' | 'grid' | 'flat'
+  /** How the network reads a Box with several axes. */
+  readonly observationLayout?: 'table' | 'grid' | 'image' | 'flat'
   /** In a game: the opponent of evaluations. */
   readonly opponent?: string
   /** Rmsprop in the TensorFlow form, or adam. */

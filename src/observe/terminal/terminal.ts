@@ -68,6 +68,7 @@ export function greeting(facts: Greeting): string[] {
   return [
     `Grapevine ${facts.version}: ${doing(facts)} ${terminalSafe(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     ...(settings === '' ? [] : [`  settings     ${settings}`]),
+    ...(facts.choice?.observation === undefined ? [] : [`  observation  ${terminalSafe(facts.choice.observation)}`]),
     ...cooperationLines(facts),
     `  data folder  ${facts.dataDir}${facts.peerName === undefined ? '' : ` (peer name ${terminalSafe(facts.peerName)})`}`,
     `  open to      ${isLocal ? `this machine only; for others: ${facts.command} --lan` : others}`,

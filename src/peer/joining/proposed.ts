@@ -7,6 +7,7 @@
 
 import { pooling } from '../../cooperation/manifest.ts'
 import { asStoredRead } from '../../envs/python/tasks/upgrade-arguments.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { privateNames } from '../../settings/machines/private-flags.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
@@ -100,6 +101,12 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
 
 type Plan = ReturnType<typeof planRun> | ReturnType<typeof planProgramRun>
 
+/** An image's scale is the creator's, because another machine's renderer or real camera gives other values. */
+function withoutMeasures({ id, options }: WrapperUse): object {
+  const { centre: _, spread: __, fill: ___, ...others } = options
+  return { id, options: id === 'image' ? others : options }
+}
+
 /** Settings as text, keyed by the name that a user sets them with. */
 type Settings = Readonly<Record<string, string | undefined>>
 
@@ -119,7 +126,7 @@ function settingsOf(plan: Plan): Settings {
         ...prefixed('env.', plan.environment.options),
         ...Object.entries({
           'the network': plan.network,
-          'the list of wrappers': plan.wrappers,
+          'the list of wrappers': plan.wrappers.map(withoutMeasures),
           [flag('share-experience')]: plan.experience,
         }),
       ]

@@ -1,6 +1,7 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { flatOffsets } from '../../envs/fit/offsets.ts'
 import { actionRowSize } from '../../envs/wrappers/action-row.ts'
+import { LINEAR_UP_TO } from '../../envs/wrappers/image-scale.ts'
 import { interleave, type Planes } from '../../envs/wrappers/planes.ts'
 import type { StackedRun } from '../../envs/wrappers/stacking.ts'
 import { stackedConstants } from '../../envs/wrappers/time.ts'
@@ -13,6 +14,8 @@ export interface InputNormalisation {
   readonly mean: readonly number[]
   readonly scale: readonly number[]
   readonly clip: readonly number[]
+  /** Set for an image, which is not clipped but compressed (envs/wrappers/image-scale.ts): what replaces its holes, and NaN elsewhere. */
+  readonly fill?: readonly number[]
 }
 
 /**
@@ -25,15 +28,25 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   for (const stage of facts.observe) {
     if (stage.kind === 'stack' || stage.kind === 'transpose' || stage.kind === 'append' || stage.kind === 'lastAction') {
       const each = (values: readonly number[], ofAction = 0) => rearranged(values, stage, ofAction)
-      found = found.map(({ mean, scale, clip }) => ({
-        mean: each(mean),
-        scale: each(scale, 1),
-        clip: each(clip, Number.POSITIVE_INFINITY),
-      }))
+      found = found.map((one) => mapped(one, each))
       width = each(new Array<number>(width).fill(0)).length
-    } else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
+    } else if (stage.kind === 'image') found.push(imageScaling(stage, width))
+    else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
   }
   return found
+}
+
+/** Applies `change` to each list of a normalisation. Its second argument is the entry that would leave an input as it is. */
+export function mapped(
+  { mean, scale, clip, fill }: InputNormalisation,
+  change: (values: readonly number[], neutral: number) => readonly number[],
+): InputNormalisation {
+  return {
+    mean: change(mean, 0),
+    scale: change(scale, 1),
+    clip: change(clip, Number.POSITIVE_INFINITY),
+    ...(fill && { fill: change(fill, Number.NaN) }),
+  }
 }
 
 /** The policy's offsets for each value of the network's input, and for the columns of each Sequence. Null if it has none. */
@@ -98,10 +111,10 @@ export function inputPlanes({ network, channelsFirst = [], observe }: PolicyFact
   return found.sort((one, other) => one.from - other.from)
 }
 
-function stackedPlanes({ from, size, channels }: Planes, runs: readonly StackedRun[]): Planes {
+function stackedPlanes({ from, size, channels, ...rest }: Planes, runs: readonly StackedRun[]): Planes {
   let [before, after] = [0, 0]
   for (const { cells, depth, frames } of runs) {
-    if (before === from) return { from: after, size: size * frames, channels: channels * frames }
+    if (before === from) return { ...rest, from: after, size: size * frames, channels: channels * frames }
     before += cells * depth
     after += cells * depth * frames
   }
@@ -141,6 +154,17 @@ function scaling({ pictures }: StageOf<'scale'>, width: number): InputNormalisat
     made.mean.fill(low, from, from + size)
     made.scale.fill(1 / (high - low), from, from + size)
   }
+  return made
+}
+
+function imageScaling({ from, size, centres, spreads, fills }: StageOf<'image'>, width: number): InputNormalisation {
+  const made = { ...identity(width), fill: new Array<number>(width).fill(Number.NaN) }
+  for (let i = 0; i < size; i++) {
+    made.mean[from + i] = centres[i % centres.length]!
+    made.scale[from + i] = 1 / spreads[i % centres.length]!
+    made.fill[from + i] = fills[i % centres.length]!
+  }
+  made.clip.fill(LINEAR_UP_TO, from, from + size)
   return made
 }
 

@@ -84,6 +84,10 @@ function layoutOf(facts: PolicyFacts, { from, size, leaves, ...part }: ObservedP
   const turned = facts.observe.find((stage) => stage.kind === 'transpose' && stage.from === from)
   const channels = turned?.kind === 'transpose' ? turned.channels : part.channelsFirst ? part.shape[2]! : null
   const own = shapeOf(leaves[0]!.space)
+  if (turned?.kind === 'transpose' && turned.depth !== undefined) {
+    const shape = [turned.channels, size / turned.channels / turned.depth, turned.depth]
+    return { frames, shape, axis: 0, ...(facts.network.input.length > 1 && { transpose: [1, 0, 2] }) }
+  }
   if (channels !== null) {
     const shape = own.length === 3 && own[0] === channels && product(own) === size ? own : [channels, size / channels]
     return {

@@ -110,11 +110,11 @@ export class Graph {
     if (all.length === 0) return x
     const pieces: string[] = []
     let end = 0
-    for (const { from, size, channels } of all) {
+    for (const { from, size, channels, depth = 1 } of all) {
       if (from > end) pieces.push(this.cut(x, end, from))
       end = from + size
-      const planes = this.reshaped(this.cut(x, from, end), [channels, size / channels])
-      pieces.push(this.reshaped(this.node('Transpose', [planes], [ints('perm', [0, 2, 1])]), [size]))
+      const planes = this.reshaped(this.cut(x, from, end), [channels, size / channels / depth, depth])
+      pieces.push(this.reshaped(this.node('Transpose', [planes], [ints('perm', [0, 2, 1, 3])]), [size]))
     }
     if (end < width) pieces.push(this.cut(x, end, width))
     return this.joined(pieces)

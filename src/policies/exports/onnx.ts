@@ -12,11 +12,13 @@
  */
 
 import { layout } from '../../engines/layout/layout.ts'
+import { HOLE, NUMBER_MAX } from '../../envs/limits.ts'
 import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape } from '../../learn/networks/graph.ts'
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { Message } from '../../util/protobuf.ts'
-import { type InputNormalisation, inputNormalisations, inputSequences, rowNormalisations } from './normalisation.ts'
+import { product } from '../../util/shapes.ts'
+import { type InputNormalisation, inputNormalisations, inputSequences, mapped, rowNormalisations } from './normalisation.ts'
 import { actionParts, flatAction, type Heads, joinedAction, SAMPLING_NOTE, sampled } from './onnx-action.ts'
 import { flatInputs, type Observed } from './onnx-flat.ts'
 import { Graph, int, ints } from './onnx-graph.ts'
@@ -97,7 +99,7 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   const sequences = inputSequences(facts)
   const width = network.input[0]!
   const kept = (all: readonly number[]) => outsideSequences(all, sequences)
-  const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
+  const all = inputNormalisations(facts).map((one) => mapped(one, kept))
   const rest = observed.rest && normalised(graph, observed.rest, network.input.with(0, withoutSequences(width, sequences)), all)
   const rows = sequences.map(({ columns }, i) => normalised(graph, observed.rows[i]!, [columns], rowNormalisations(facts, i)))
   const isPadded = sequences.length > 0 && sequencesOf(network).length === 0
@@ -117,13 +119,33 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
 
 /** Adds the nodes that apply `normalisations` to `x`. `shape` is that of the last axes of `x`, which the normalisations cover. */
 function normalised(graph: Graph, x: string, shape: Shape, normalisations: readonly InputNormalisation[]): string {
-  // A scalar replaces a constant whose values are all equal, as they are for images.
-  const isSame = (values: readonly number[]) => values.every((value) => value === values[0])
-  const like = (values: readonly number[]) => (isSame(values) ? graph.scalar(values[0]!) : graph.constant(Float32Array.from(values), shape))
-  return normalisations.reduce((value, { mean, scale, clip }) => {
-    const scaled = graph.node('Mul', [graph.node('Sub', [value, like(mean)]), like(scale)])
-    if (isSame(clip) && clip[0] === Number.POSITIVE_INFINITY) return scaled
-    const most = clip.map((each) => Math.min(each, LARGEST_FLOAT))
-    return graph.node('Max', [graph.node('Min', [scaled, like(most)]), like(most.map((each) => -each))])
-  }, x)
+  // A constant that repeats, as that of an image does, is broadcast from a scalar or from one value for each channel.
+  const like = (values: readonly number[]): string => {
+    const repeats = (period: number) => values.every((value, i) => Object.is(value, values[i % period]))
+    if (repeats(1)) return graph.scalar(values[0]!)
+    const axes = repeats(shape.at(-1)!) ? shape.slice(-1) : shape
+    return graph.constant(Float32Array.from(values.slice(0, product(axes))), axes)
+  }
+  const withoutHoles = (value: string, fill: readonly number[]): string => {
+    const magnitude = graph.node('Abs', [value])
+    const isAbove = graph.node('Greater', [magnitude, like(fill.map((each) => (Number.isNaN(each) ? -1 : HOLE)))])
+    const isReading = graph.node('And', [isAbove, graph.node('LessOrEqual', [magnitude, graph.scalar(NUMBER_MAX)])])
+    return graph.node('Where', [isReading, value, like(fill)])
+  }
+  // All images are mended first, because a value that is not finite would not pass unchanged through the nodes of another image.
+  const fills = normalisations.flatMap(({ fill }) => (fill ? [fill] : []))
+  const fill = fills[0]?.map((_, i) => fills.find((each) => !Number.isNaN(each[i]))?.[i] ?? Number.NaN)
+  return normalisations.reduce(
+    (value, { mean, scale, clip, fill: isImage }) => {
+      const scaled = graph.node('Mul', [graph.node('Sub', [value, like(mean)]), like(scale)])
+      if (clip.every((each) => each === Number.POSITIVE_INFINITY)) return scaled
+      const most = clip.map((each) => Math.min(each, LARGEST_FLOAT))
+      const clipped = graph.node('Max', [graph.node('Min', [scaled, like(most)]), like(most.map((each) => -each))])
+      if (!isImage) return clipped
+      const beyond = graph.node('Sub', [scaled, clipped])
+      const compressed = graph.node('Log', [graph.node('Add', [graph.node('Abs', [beyond]), graph.scalar(1)])])
+      return graph.node('Add', [clipped, graph.node('Mul', [graph.node('Sign', [beyond]), compressed])])
+    },
+    fill ? withoutHoles(x, fill) : x,
+  )
 }

@@ -24,6 +24,7 @@ import numpy as np
 
 from ._constants import ConstantWatch, scales_of
 from ._fit import fitted
+from ._images import ScaleImage, require_numbers
 from ._inputs import is_plain, without_tables
 from ._inside import BEYOND, INPUT, OBSERVED, critic_only, gaussian_of, probabilities_of, q_values_of, values_of
 from ._last_action import LastAction
@@ -259,9 +260,7 @@ class Policy:
         x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation, dtype_of(self.facts))
         if len(x) == 0:
             raise ValueError("The batch has no observation; give at least one.")
-        if not np.isfinite(x).all():
-            row, i = np.argwhere(~np.isfinite(x))[0]
-            raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
+        require_numbers(x if role is None else role.padded(x), self.facts["observe"], single)
         x, beyond = less_offsets(*cut_to_capacity(x, self.facts), self.facts) if role is None else (x, [])
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
@@ -501,7 +500,7 @@ class _Transpose:
 
     def __init__(self, stage: Mapping[str, Any]) -> None:
         self._places = slice(stage["from"], stage["from"] + stage["size"])
-        self._order = np.arange(stage["size"]).reshape(stage["channels"], -1).T.reshape(-1)
+        self._order = np.arange(stage["size"]).reshape(stage["channels"], -1, stage.get("depth", 1)).swapaxes(0, 1).reshape(-1)
 
     def __call__(self, x: np.ndarray) -> np.ndarray:
         out = x.copy()
@@ -536,7 +535,7 @@ class _Stack:
         return np.concatenate(stacked, axis=1)
 
 
-_STAGES: Mapping[str, Any] = {"append": _append, "lastAction": LastAction, "normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
+_STAGES: Mapping[str, Any] = {"append": _append, "image": ScaleImage, "lastAction": LastAction, "normalise": _Normalise, "normaliseRows": NormaliseRows, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
 
 
 def _bad(problem: str) -> BadPolicy:

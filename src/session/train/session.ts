@@ -185,6 +185,7 @@ class Reporter {
       tabLink,
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
+    if (choice?.observation !== undefined) this.#say({ event: 'line', text: `Observation: ${choice.observation}.` })
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
     if (machine !== undefined) this.#say({ event: 'line', text: `Machine: ${machine.summary}.` })
     if (kernels?.fixable) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })

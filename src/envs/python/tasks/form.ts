@@ -64,6 +64,8 @@ export interface Description extends Form {
   readonly spaces?: readonly StoredSpaces[] | null
   /** As in `EnvironmentSpec`. */
   readonly firstOffsets?: Offsets
+  /** For an environment that may not be rehearsed: its first flat observation, as float32 in zlib's format and in base64. */
+  readonly firstObservation?: string
   readonly actionNames: readonly string[] | null
   /** The durations of the environment's calls on this machine. Null if timing failed, and absent if it was not attempted. */
   readonly times?: CallTimes | null

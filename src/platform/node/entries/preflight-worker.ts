@@ -78,7 +78,8 @@ const calls = {
     enterStage('import')
     const glance = mayProbe() ? undefined : await glanceAtModule(path, options)
     const ofStandIns = glance && (await tried(glance))
-    if (glance && ofStandIns?.problems.length === 0) return { ...ofStandIns, glance: { ...glance, answers: undefined } }
+    if (glance && ofStandIns?.problems.length === 0)
+      return { ...ofStandIns, glance: { ...glance, answers: undefined, contents: ofStandIns.contents } }
     const { alone, ...found } = await tried()
     ;[loaded, recorded] = [found.id, alone]
     return found

@@ -9,6 +9,7 @@ import { ownOptions } from '../../../envs/module/instance.ts'
 import { factsOf, type InstanceFacts } from '../../../envs/module/members.ts'
 import { hasAsyncStep, isPromise } from '../../../envs/module/promises.ts'
 import type { Options } from '../../../envs/options.ts'
+import type { Recording } from '../../../envs/rehearsal/recording.ts'
 import { withoutTrials } from '../../../envs/trials/option.ts'
 
 type Make = (options: Options) => unknown
@@ -21,6 +22,8 @@ export interface Glance extends InstanceFacts {
   readonly isAsync: boolean
   /** What `reset` and `actionMasks` returned. These may be any objects, so they stay in the thread that took the glance. */
   readonly answers?: Readonly<Record<string, unknown>> | undefined
+  /** What the first observation showed. The quick check adds it. */
+  readonly contents?: Recording['contents'] | undefined
   /** Absent for an environment that lives in the user's program. */
   readonly files?: UsedFiles | undefined
 }

@@ -21,6 +21,7 @@ import type { VectorBuffers } from '../../../envs/types.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import type { Preflight, Stage } from '../threads/preflight-protocol.ts'
+import type { Glance } from './glance.ts'
 import { packagesOf } from './sources.ts'
 import { timedVector, warmUp } from './timed.ts'
 
@@ -32,7 +33,7 @@ export interface Trying extends Player {
 }
 
 /** `alone` turns the recorded steps into the rehearsal's first play. It is absent if they cannot serve as that. */
-export type Tried = Preflight & { readonly alone?: ((depth: Depth) => Alone) | undefined }
+export type Tried = Preflight & Pick<Glance, 'contents'> & { readonly alone?: ((depth: Depth) => Alone) | undefined }
 
 /** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. What may be a real system is only reset. */
 export function tryOut(id: string, trying: Trying): Tried {
@@ -57,7 +58,7 @@ export function tryOut(id: string, trying: Trying): Tried {
       masked,
       ...(isGame ? { players: 2 } : {}),
       ...(goals && { goals }),
-      ...(!isUntouched && { stepMs }),
+      ...(isUntouched ? { contents: seen.contents } : { stepMs }),
       saves,
       agents: rows,
       cost,

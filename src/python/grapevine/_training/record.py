@@ -118,7 +118,7 @@ class _Recorder:
 
     def _observe(self, observation: Any, info: Any, over: bool) -> Any:
         for name, space, value in self._format.leaves("observations", self._env.observation_space, observation):
-            self._add(name, space.shape, value)
+            self._add(name, space.shape, value, bridge("observations").may_have_holes(space))
         for path, part in self._form.observations.parts:
             if part in self._form.observations.sequences:
                 table = part.table_of(functools.reduce(operator.getitem, path, observation))
@@ -145,9 +145,9 @@ class _Recorder:
         if not all(mask[first + choice] for first, choice in zip(firsts, chosen)):
             raise ValueError(f"the action mask forbids the action {action!s:.200}; a function with a parameter action_masks is given the mask")
 
-    def _add(self, name: str, shape: tuple[int, ...], value: Any) -> Any:
+    def _add(self, name: str, shape: tuple[int, ...], value: Any, has_holes: bool = False) -> Any:
         array = np.asarray(value)
-        if array.dtype.kind not in "buif" or not np.isfinite(array).all():
+        if array.dtype.kind not in "buif" or not (has_holes or np.isfinite(array).all()):
             raise ValueError(f'"{name}" must be finite numbers, not {value!s:.200}')
         if array.squeeze().shape != tuple(size for size in shape if size != 1):
             raise ValueError(f'"{name}" has the shape {list(array.shape)} where its space has {list(shape)}')

@@ -1,7 +1,9 @@
-"""Offsets (envs/fit/offsets.ts) for an environment that may take no step before training, so that only its first observation is known."""
+"""Offsets (envs/fit/offsets.ts) and the values of images, for an environment that may take no step before training, so that only its first observation is known."""
 
 from __future__ import annotations
 
+import base64
+import zlib
 from typing import Any
 
 import numpy
@@ -13,6 +15,18 @@ from .sequences import SequencePart
 LARGE = 2**20
 # As OFFSETS_MAX in envs/rehearsal/coarse.ts.
 OFFSETS_MAX = 1_024
+# Half of TEXT_BYTES_MAX in envs/python/limits.ts, which the whole description must fit into.
+TEXT_MAX = 2_097_152
+
+
+def first_values(form: Any, observation: Any) -> str | None:
+    """The flat observation as compressed float32 in base64. None if no part has several axes, or if it is too large to send."""
+    if form.is_padded or all(len(part.space.shape or ()) < 2 for _, part in form.observations.parts):
+        return None
+    row = numpy.zeros((1, form.observations.width), numpy.float32)
+    form.observations.writer(row)(0, observation)
+    text = base64.b64encode(zlib.compress(row.tobytes(), 1)).decode()
+    return text if len(text) <= TEXT_MAX else None
 
 
 def first_offsets(form: Any, observation: Any) -> list[list[float]]:

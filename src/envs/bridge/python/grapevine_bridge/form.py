@@ -19,7 +19,7 @@ from .agents.roles import roles_of
 from .agents.turns import TurnTrial
 from .caller import note_spaces
 from .clipped import DECLARED_BOUNDS, enforced_space
-from .first_offsets import first_offsets
+from .first_offsets import first_offsets, first_values
 from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
@@ -264,6 +264,7 @@ def describe(task, arguments, stopwatch, single=None):
     mask = found_mask(world, form, single)
     form = Form(world, mask) if mask else form
     offsets = [] if single is None else first_offsets(form, world.first_observation)
+    glimpse = None if single is None else first_values(form, world.first_observation)
     limit = task.limit or getattr(getattr(world.env, "spec", None), "max_episode_steps", None)
     modes = (getattr(world.env, "metadata", None) or {}).get("render_modes") or []
     opponents = list(opponents_of(task, world))
@@ -277,6 +278,7 @@ def describe(task, arguments, stopwatch, single=None):
         "spaces": stored_spaces(world, form),
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         **({"firstOffsets": offsets} if offsets else {}),
+        **({"firstObservation": glimpse} if glimpse else {}),
         **({"opponents": opponents} if opponents else {}),
         **({"hidesTurns": True} if hides_turns else {}),
         **check_goals(world, form, single is None),

@@ -18,6 +18,9 @@ from .sequences import SequencePart, unset_rows
 NUMBERS_MAX = 4_194_304
 ONE_HOT_MAX = 65_536
 PICTURE_SIDE_MIN = 8
+# As HOLE and HOLES_SIDE_MIN there.
+HOLE = 2.0**-100
+HOLES_SIDE_MIN = 12
 # Bounds that differ from element to element are told for this many elements at most (3 MB of text); beyond it the widest two stand for all.
 BOUNDS_MAX = 32_768
 # Elements beyond which NumPy takes threads for a product, which would be in each other's way.
@@ -68,13 +71,27 @@ def picture_axes(space):
     return axes if min(shape[axis] for axis in axes[:2]) >= PICTURE_SIDE_MIN else None
 
 
+def may_have_holes(space):
+    """Whether values that are not finite become HOLE, because the Box may be a depth image (envs/wrappers/holes.ts)."""
+    is_float = isinstance(space, spaces.Box) and space.dtype.kind == "f"
+    return is_float and any(min(sides) >= HOLES_SIDE_MIN for sides in zip(space.shape, space.shape[1:]))
+
+
+def mark_holes(numbers):
+    """Replaces the values of a flat array that cannot be learned from."""
+    if not surely_numbers(numbers):
+        numbers[~(numpy.abs(numbers) <= NUMBER_MAX)] = HOLE
+
+
 def wrong(space, value):
     return Trouble(f"returned the observation {str(value)[:SPACE_SHOWN]}, which is not in {str(space)[:SPACE_SHOWN]}")
 
 
 def surely_numbers(numbers):
     """Whether all float32 of a flat array can be learned from: the squares of others have no finite sum. It is quicker than a look at each."""
-    return len(numbers) <= DOT_MAX and math.isfinite(numbers.dot(numbers))
+    if len(numbers) > DOT_MAX:
+        return -NUMBER_MAX <= numbers.min() and numbers.max() <= NUMBER_MAX
+    return math.isfinite(numbers.dot(numbers))
 
 
 def require_numbers(numbers):
@@ -106,6 +123,7 @@ class BoxPart:
         self.axes = picture_axes(space)
         self.size = math.prod(space.shape)
         self.is_byte = space.dtype == numpy.uint8 or space.dtype.kind == "b"
+        self.has_holes = may_have_holes(space)
 
     def described(self):
         low, high = self.space.low, self.space.high
@@ -123,7 +141,7 @@ class BoxPart:
         # Seen through this, what the environment has in its own order lands where ours says.
         view = array.reshape((len(array), *(shape[axis] for axis in axes)))
         view = view.transpose((0, *(1 + axes.index(axis) for axis in range(len(shape)))))
-        exact = array.dtype == numpy.uint8
+        exact, has_holes = array.dtype == numpy.uint8, self.has_holes
 
         def write(row, value):
             if getattr(value, "shape", None) != shape:
@@ -133,6 +151,8 @@ class BoxPart:
             view[row] = value if offset is None else numpy.asarray(value, numpy.float64) - offset
             if exact and value.dtype != native and not numpy.array_equal(view[row], value):
                 raise wrong(space, value)
+            if has_holes:
+                mark_holes(array[row])
 
         return write
 
@@ -144,6 +164,8 @@ class BoxPart:
             values = values.transpose(0, *(axis + 1 for axis in self.axes))
         view = out.reshape(values.shape)
         view[...] = values
+        for row in out if self.has_holes else ():
+            mark_holes(row)
         return rows_without(view == values) if out.dtype.kind == "u" and values.dtype != self.native else ()
 
 
@@ -242,6 +264,8 @@ def row_parts(space):
         raise refuse("observation", space, "images")
     if not leaves:
         raise refuse("observation", space, "empty")
+    for _, part in leaves:
+        part.has_holes = False
     return leaves
 
 

@@ -1,0 +1,37 @@
+/** The arithmetic of the wrapper `image`, which trained policies repeat. grapevine/_images.py and the ONNX export do the same. */
+import { log } from '../../util/maths.ts'
+import { HOLE, NUMBER_MAX } from '../limits.ts'
+
+/** A channels-last image of `size` values from index `from` of a flat row. Each list has one number for each channel. */
+export interface ImageScale {
+  readonly from: number
+  readonly size: number
+  readonly centres: readonly number[]
+  readonly spreads: readonly number[]
+  /** The raw value that replaces 0, HOLE and the values that are not finite. */
+  readonly fills: readonly number[]
+}
+
+/**
+ * Scaled values grow only logarithmically beyond this magnitude. A camera that was dark during the rehearsal then gives no huge inputs
+ * later, and unlike with clipping, different values stay different.
+ */
+export const LINEAR_UP_TO = 8
+
+/** Centres and scales the image in place, in the row that begins at index `row` of `values`. */
+export function scaleImage({ from, size, centres, spreads, fills }: ImageScale, values: Float32Array, row = 0): void {
+  const [channels, end] = [centres.length, row + from + size]
+  for (let channel = 0; channel < channels; channel++) {
+    const [centre, factor, fill] = [centres[channel]!, 1 / spreads[channel]!, fills[channel]!]
+    for (let i = row + from + channel; i < end; i += channels) {
+      const raw = values[i]!
+      const magnitude = Math.abs(raw)
+      const scaled = ((magnitude > HOLE && magnitude <= NUMBER_MAX ? raw : fill) - centre) * factor
+      values[i] = Math.abs(scaled) <= LINEAR_UP_TO ? scaled : compressed(scaled)
+    }
+  }
+}
+
+function compressed(scaled: number): number {
+  return Math.sign(scaled) * (LINEAR_UP_TO + log(1 + Math.abs(scaled) - LINEAR_UP_TO))
+}

@@ -1,0 +1,141 @@
+/**
+ * Decides which parts of an observation are images, and with which axes and scale, from their spaces and their measured values. The
+ * remaining parts are tables, grids or vectors (shapes.ts). These pure functions never read the environment's name.
+ */
+import { GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
+import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes, type Pixels } from '../../envs/module/pixels.ts'
+import { findEnvironment } from '../../envs/registry.ts'
+import type { BoxSpace, Space } from '../../envs/types.ts'
+import { unmendedParts } from '../../envs/wrappers/holes.ts'
+import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import { assignment } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { linesUp } from '../networks/tables.ts'
+import type { Task } from '../task.ts'
+import { type Candidate, candidateOf, hasCodes, isSpatial, type ObservationLayout, type Seen } from './shapes.ts'
+
+/**
+ * The correlation of neighbouring values from which a part is an image. A part that would get convolutions anyway needs the least. One
+ * that may be a table needs more, and one with a board's size and few values the most.
+ */
+const LEAST_LIKENESS = { spatial: 0.1, other: 0.3, board: 0.4 }
+
+/** The shortest side of an image that could also be a board or a table, and of one that could be a sliding window over a time series. */
+const LEAST_SIDE = { doubtful: 12, window: 16 }
+
+/** More channels than two colour cameras have are taken for stacked frames, even if the frames were not seen to move on. */
+const MOST_UNSTACKED_CHANNELS = 6
+
+/** Without the wrapper `image`, an image with more channels than this is taken for stacked frames. */
+const COLOUR_CHANNELS = 3
+
+const BYTE_MAX = 255
+
+/** What is known about the values of a task's observations. */
+export function seenIn({ survey, environment, environmentOptions }: Task): Seen {
+  return survey?.contents ?? (survey === null ? findEnvironment(environment, environmentOptions).glimpse : undefined) ?? []
+}
+
+/** The `image` wrappers for an observation. Throws `usage` for an image whose scale is unknown. */
+export function imagesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): readonly WrapperUse[] {
+  const parts = spansOf(space).flatMap(({ kind, rows }, part) => {
+    const shape = axesOf(space, part)
+    const axes = shape.length < 2 || rows?.isSequence ? null : imageAxes(shape, kind === 'picture')
+    if (axes === null) return []
+    const array = { ...candidateOf(space, seen, part), height: axes.height, width: axes.width }
+    return { part, axes, array, pixels: seen[part]?.pixels, isWindow: seen[part]?.isWindow === true, dimensions: shape.length }
+  })
+  const images = parts.filter((part) => isImage(part, actions, layout))
+  const boards = parts.filter((part) => !images.includes(part) && isBoardSized(part.array))
+  // A mask beside a board of the same size marks cells of that board.
+  const marksBoard = ({ array }: Part) =>
+    isBoardSized(array) && !array.isImage && boards.some(({ axes }) => axes.height === array.height && axes.width === array.width)
+  return images.filter((part) => !marksBoard(part)).map((part) => wrapperFor(part, space))
+}
+
+interface Part {
+  readonly part: number
+  readonly axes: ImageAxes
+  readonly array: Candidate
+  /** Absent if no observation was seen. */
+  readonly pixels: Pixels | undefined
+  readonly isWindow: boolean
+  readonly dimensions: number
+}
+
+function isImage({ axes, array, pixels, isWindow, dimensions }: Part, actions: Space, layout: ObservationLayout | undefined): boolean {
+  const { height, width, channels } = axes
+  const side = Math.min(height, width)
+  const isDeclared = array.isImage || (dimensions > 3 && side >= PICTURE_SIDE_MIN && array.low === 0 && array.high === BYTE_MAX)
+  if (layout === 'image') return true
+  const isOverruled = layout === 'flat' || (layout === 'grid' && dimensions <= 3) || (layout === 'table' && dimensions === 2)
+  if (!array.isImage && (isOverruled || side < PICTURE_SIDE_MIN)) return false
+  const hasFrameChannels = dimensions > 3 || channels / (pixels?.frames ?? 1) <= FRAME_CHANNELS_MAX
+  if (isDeclared ? isSpatial(array) && hasCodes(array) : isBoardSized(array)) {
+    // A thing on a board fills one cell, and a thing in an image covers several pixels.
+    const hasThings =
+      pixels !== undefined && pixels.movingLikeness >= LEAST_LIKENESS.board && (pixels.isBinary || !hasWholeCodes(array, pixels))
+    return hasThings && hasFrameChannels && side >= LEAST_SIDE.doubtful
+  }
+  // Unmeasured bytes keep the wrapper scalePictures.
+  if (isDeclared) return pixels !== undefined || !array.isImage
+  const isLarge = Math.max(height, width) > GRID_SIDE_MAX
+  const mayBeRows = dimensions === 2 && (linesUp(actions, height) || Number.isNaN(array.low) || Number.isNaN(array.high))
+  const isConvolved = !mayBeRows && (dimensions > 2 || isSpatial(array))
+  const isHuge = height * width * channels > NORMALISER_VALUES_MAX
+  const isCameraSized = isLarge && side >= GRID_SIDE_MAX && !mayBeRows && (isSpatial(array) || isHuge)
+  if (pixels === undefined) return isCameraSized && hasFrameChannels && (isHuge || Number.isFinite(array.high - array.low))
+  if (!hasFrameChannels && !isHuge) return false
+  if ((isCameraSized && !array.hasFewValues) || (isLarge && side >= LEAST_SIDE.window && !mayBeRows && pixels.isPlain)) return true
+  const leastSide = isWindow && !isSpatial(array) ? LEAST_SIDE.window : isSpatial(array) ? PICTURE_SIDE_MIN : LEAST_SIDE.doubtful
+  return side >= leastSide && pixels.likeness >= LEAST_LIKENESS[isConvolved && !array.hasFewValues ? 'spatial' : 'other']
+}
+
+function isBoardSized({ height, width, hasFewValues }: Candidate): boolean {
+  return hasFewValues && Math.max(height, width) <= GRID_SIDE_MAX
+}
+
+/** Whether the values count kinds of cells, and are not a few shades between 0 and 1. */
+function hasWholeCodes(array: Candidate, { isWhole }: Pixels): boolean {
+  return isWhole && hasCodes(array)
+}
+
+function wrapperFor(
+  { part, axes: { planes, height, width }, array: { low, high }, pixels, dimensions }: Part,
+  space: BoxSpace,
+): WrapperUse {
+  if (pixels === undefined && !Number.isFinite(high - low)) {
+    const own = `image:part=${part}:height=${height}:width=${width}:planes=${planes}:centre=C:spread=S`
+    const message = `"${nameOf(space, part)}" is read as an image, but it has no finite bounds and none of its values was seen, so its scale is unknown; give its space bounds, or state the usual value C and the contrast S (${assignment('wrappers', own)}).`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  const { frames, centre, spread, fill } = pixels ?? {
+    frames: dimensions > 3 && planes > 1 ? axesOf(space, part)[0]! : 1,
+    centre: [low < 0 ? (low + high) / 2 : low],
+    spread: [high - low],
+    fill: [],
+  }
+  const short = (list: readonly number[]) => (list.every((value) => value === list[0]) ? list[0] : list)
+  const scale = { centre: short(centre), spread: short(spread), ...(fill.some((value) => value !== 0) && { fill: short(fill) }) }
+  return { id: 'image', options: { part, height, width, ...(planes > 1 && { planes }), ...(frames > 1 && { frames }), ...scale } }
+}
+
+function nameOf({ parts }: BoxSpace, part: number): string {
+  return parts?.[part]?.name ?? 'observation'
+}
+
+/** Whether there is a camera image whose earlier frames may show motion. */
+export function needsFrames({ parts = [] }: BoxSpace, seen: Seen): boolean {
+  return parts.some(({ kind, shape, isGrid, isCriticOnly, ownFrames }, part) => {
+    const isOneFrame = ownFrames === undefined ? shape[2]! <= COLOUR_CHANNELS : ownFrames === 1 && shape[2]! <= MOST_UNSTACKED_CHANNELS
+    return kind === 'picture' && !isGrid && !isCriticOnly && isOneFrame && !seen[part]?.hasUnrelatedFrames
+  })
+}
+
+/** Says what is wrong if values that are not finite were `seen` in a part that the `wrappers` do not read as an image. Otherwise null. */
+export function holesProblem(space: BoxSpace, seen: Seen, wrappers: readonly WrapperUse[]): string | null {
+  const part = unmendedParts(space, wrappers).find((each) => seen[each]?.hasHoles)
+  if (part === undefined) return null
+  return `The environment returned NaN or infinity in "${nameOf(space, part)}", and only an image may have values that are not finite. Return finite numbers, or if this is an image, use ${assignment('observationLayout', 'image')} with the default wrappers and layers.`
+}
