@@ -90,7 +90,10 @@ test('honest bounds give no useful range, and fine-tuning for large actions wide
   assert.equal(planTask({ ...narrow, source: ofWide! }).network.usefulRange, undefined)
   const tuned = planTask({ ...wide, source: ofNarrow! })
   assert.equal(tuned.network.usefulRange, undefined)
-  const tensors = { 'logStd/bias': { shape: [1], data: Float32Array.of(Math.log(0.012)) } }
-  const { data } = inUnitsOf({ tensors, normalisers: [], architecture: ofNarrow! }, tuned, undefined).tensors['logStd/bias']!
-  assert.ok(Math.abs(data[0]!) < 1e-6)
+  const bias = { shape: [1], data: Float32Array.of(Math.log(0.012)) }
+  const weights = { tensors: { 'logStd/bias': bias, 'critics/q1/bias': bias }, normalisers: [], architecture: ofNarrow! }
+  const { tensors } = inUnitsOf(weights, tuned, undefined)
+  assert.deepEqual(Object.keys(tensors), ['logStd/bias'])
+  assert.ok(Math.abs(tensors['logStd/bias']!.data[0]!) < 1e-6)
+  assert.deepEqual(inUnitsOf(weights, ofNarrow!, undefined), weights)
 })

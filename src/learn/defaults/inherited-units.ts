@@ -2,6 +2,7 @@
  * Keeps a policy's behaviour when a new run starts from it in a changed environment. The policy's actions keep their size in the
  * environment's units. An input that was constant in the earlier training starts with zero weights.
  */
+import { CRITIC_SLICES } from '../../engines/layout/layout.ts'
 import { statedBounds, withinBounds } from '../../envs/fit/bounds.ts'
 import type { Space } from '../../envs/types.ts'
 import { type ActionBounds, actionBounds, narrowed, type Reach, reachOfAction } from '../../envs/wrappers/actions.ts'
@@ -88,13 +89,18 @@ export function inUnitsOf(weights: InitialWeights, run: Architecture, spaces: St
   return { ...weights, tensors: { ...tensors, ...converted } }
 }
 
-/** Lets SAC's actor explore as much more widely as the useful range of its actions has grown. Its greedy actions stay the same. */
+/**
+ * Lets SAC's actor explore as much more widely as the useful range of its actions has grown. Its greedy actions stay the same. The critics
+ * are left out then, because they read actions in the units of the old range, and know nothing beyond it.
+ */
 function withWiderNoise(weights: InitialWeights, source: NetworkSpec, run: NetworkSpec): InitialWeights {
   const bias = weights.tensors['logStd/bias']
   if (bias === undefined) return weights
   const growth = (i: number): number => (run.usefulRange?.[i]?.radius ?? 1) / (source.usefulRange?.[i]?.radius ?? 1)
   const widened = mapped(bias, (value, i) => (growth(i) > WIDER_TIMES ? value + log(growth(i)) : value))
-  return { ...weights, tensors: { ...weights.tensors, 'logStd/bias': widened } }
+  const hasGrown = bias.data.some((_, i) => growth(i) > 1)
+  const kept = Object.entries(weights.tensors).filter(([name]) => !hasGrown || !name.startsWith(CRITIC_SLICES))
+  return { ...weights, tensors: { ...Object.fromEntries(kept), 'logStd/bias': widened } }
 }
 
 /**
