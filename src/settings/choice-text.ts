@@ -57,7 +57,7 @@ function suggestionText({ reason, survey }: NewRun, plan: Planned): string {
 }
 
 export function choiceText(newRun: NewRun, plan: Architecture & Planned): ChoiceText {
-  const { network } = plan
+  const { network, wrappers } = plan
   const isTimed = newRun.asked.given.until?.minutes !== undefined || newRun.horizonSeconds !== undefined
   const hasRows = newRun.survey?.contents?.some((part) => part !== null) === true
   const isDense = network.own === undefined && !isConvolutional(network) && !hasTables(network)
@@ -67,7 +67,7 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const observation = observationText(observationSpace, wrappers)
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(plan.wrappers)}${historyText(plan, newRun)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${criticText(wrappers)}${historyText(plan, newRun)}${rangeText(plan, newRun)}${suggestionText(newRun, plan)}`,
     ...(observation && { observation }),
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
