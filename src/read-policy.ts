@@ -1,8 +1,10 @@
 /** Reads an exported policy from a path, a URL or bytes, in Node and in browsers. */
+
 import { layout } from './engines/layout/layout.ts'
 import type { PolicyFile } from './ports/policy.ts'
 import { sealIn } from './store/formats/seal.ts'
 import { decodePolicy, requireDigest } from './store/policy-file.ts'
+import { joined } from './util/bytes.ts'
 import { GrapevineError, messageOf } from './util/errors.ts'
 
 export type Source = string | URL | Uint8Array | ArrayBuffer
@@ -13,7 +15,7 @@ export async function readPolicy(source: Source): Promise<PolicyFile> {
   const seal = sealIn(bytes)
   // Skip the checksum if `crypto.subtle` is missing, as it is on pages served over plain HTTP.
   if (seal !== null && globalThis.crypto?.subtle !== undefined) {
-    const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', seal.of))
+    const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', joined(seal.of)))
     requireDigest(seal.sha256, Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join(''))
   }
   return decodePolicy(bytes, (network) => layout(network).slices)

@@ -46,7 +46,7 @@ export type Unsaved =
 
 /** An encoded checkpoint. `slack` is the margin within which two mean returns count as equal when the best checkpoint is chosen. */
 interface Sealed {
-  readonly bytes: Uint8Array
+  readonly bytes: readonly Uint8Array[]
   readonly facts: CheckpointFacts
   readonly slack: number
   readonly hasReplay: boolean

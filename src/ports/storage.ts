@@ -1,3 +1,6 @@
+/** The bytes of a file, whole or in consecutive pieces. */
+export type FileBytes = Uint8Array | readonly Uint8Array[]
+
 /** The data folder of one peer. Names are relative, with forward slashes; no name leaves the folder. */
 export interface Storage {
   /** The bytes of `name`, or null when there is no such file. */
@@ -6,7 +9,7 @@ export interface Storage {
    * Replaces `name` atomically. On disk, that means writing and syncing a temporary file, renaming it, and syncing the folder. There,
    * `secret` files get mode 0600.
    */
-  write(name: string, bytes: Uint8Array, options?: { readonly secret?: boolean }): Promise<void>
+  write(name: string, bytes: FileBytes, options?: { readonly secret?: boolean }): Promise<void>
   /** Appends to `name`, without fsync. */
   append(name: string, bytes: Uint8Array): Promise<void>
   remove(name: string): Promise<void>

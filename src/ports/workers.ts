@@ -15,8 +15,11 @@ export interface Compute {
   digest(values: Float32Array): Promise<Uint8Array>
   /** SHA-256 of each `chunkBytes` piece of `bytes`. */
   chunkDigests(bytes: Uint8Array, chunkBytes: number): Promise<readonly Uint8Array[]>
-  /** Encodes a safetensors file with a checksum. The arrays of `file` may be transferred, and must not be used afterwards. */
-  sealTensors(file: TensorFile): Promise<Uint8Array>
+  /**
+   * Encodes a safetensors file with a checksum, in consecutive pieces. The arrays of `file` may be transferred or become pieces, and must
+   * not be used afterwards.
+   */
+  sealTensors(file: TensorFile): Promise<readonly Uint8Array[]>
   /** Serialises and hashes a replica for download. `replica` is not modified, and is not read after the promise settles. */
   freeze(replica: Replica): Promise<FrozenReplica>
   /**

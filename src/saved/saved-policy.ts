@@ -101,7 +101,7 @@ export async function isSearchFolder(path: string, run = ''): Promise<boolean> {
 /** Throws `bad_policy` if an exported policy does not match its checksum. */
 export function requireWhole(bytes: Uint8Array): void {
   const seal = sealIn(bytes)
-  if (seal !== null) requireDigest(seal.sha256, sha256Hex(seal.of))
+  if (seal !== null) requireDigest(seal.sha256, sha256Hex(...seal.of))
 }
 
 /** Decodes the checkpoint `bytes` that were read from `path`. Throws `bad_checkpoint` with a message that names the path. */

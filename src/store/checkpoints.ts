@@ -4,7 +4,7 @@
  * the previous checkpoint is used instead. A run with no intact checkpoint is an error, never a fresh start.
  */
 
-import type { Storage } from '../ports/storage.ts'
+import type { FileBytes, Storage } from '../ports/storage.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { type Checkpoint, type CheckpointFacts, decodeCheckpoint } from './checkpoint-file.ts'
@@ -105,19 +105,20 @@ export class CheckpointWriter {
    * Stores an encoded checkpoint, removes old checkpoints beyond the limit, and returns the new file's name. Fails with `storage` or
    * `checkpoint_size`, in which case older checkpoints are kept. `slack` is passed to `keepBest`.
    */
-  async write(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<string> {
+  async write(bytes: FileBytes, facts: CheckpointFacts, slack = 0): Promise<string> {
     const name = await this.add(bytes)
     await this.keepBest(bytes, facts, slack)
     return name
   }
 
   /** Like `write`, but leaves the run's best checkpoint as it is. */
-  async add(bytes: Uint8Array): Promise<string> {
-    if (bytes.length > MAX_CHECKPOINT_BYTES) {
+  async add(bytes: FileBytes): Promise<string> {
+    const size = [bytes].flat().reduce((sum, { length }) => sum + length, 0)
+    if (size > MAX_CHECKPOINT_BYTES) {
       throw new GrapevineError(
         'checkpoint_size',
         'local',
-        `A checkpoint of ${bytes.length} bytes is over the limit of ${MAX_CHECKPOINT_BYTES}; leave out ${flag('checkpoint-replay', true)}.`,
+        `A checkpoint of ${size} bytes is over the limit of ${MAX_CHECKPOINT_BYTES}; leave out ${flag('checkpoint-replay', true)}.`,
       )
     }
     const before = await listNumbered(this.#storage, FOLDER, ENDING)
@@ -133,7 +134,7 @@ export class CheckpointWriter {
    * checkpoint is only a candidate for a later comparison, and is stored if its training return is at most `slack` below the highest so
    * far. The checkpoint needs to contain only what is needed to act, without the training state.
    */
-  async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
+  async keepBest(bytes: FileBytes, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
     if (score === null) return
     const [best, isEvaluated] = [this.#best ?? (await this.#storedBest()), facts.evaluation !== null]

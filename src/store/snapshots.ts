@@ -3,7 +3,7 @@
  * is a checkpoint with only the parts needed to act, numbered by its step count. At most five are kept, however long the run is: the first,
  * and those that could still end up nearest to the run's middle.
  */
-import type { Storage } from '../ports/storage.ts'
+import type { FileBytes, Storage } from '../ports/storage.ts'
 import { SNAPSHOT_GROWTH } from './limits.ts'
 import { digitsOf, listNumbered, type Numbered, numberedName } from './numbered-files.ts'
 
@@ -23,7 +23,7 @@ export function isSnapshotDue(steps: number, last: number | null): boolean {
 }
 
 /** Stores an encoded checkpoint as the snapshot at `steps`, and removes the snapshots that no report will need. */
-export async function saveSnapshot(storage: Storage, run: string, steps: number, bytes: Uint8Array): Promise<void> {
+export async function saveSnapshot(storage: Storage, run: string, steps: number, bytes: FileBytes): Promise<void> {
   await storage.write(numberedName(FOLDER, steps, digitsOf(run), ENDING), bytes)
   const firstHalf = (await listSnapshots(storage, run)).filter(({ number }) => number <= steps / 2)
   for (const { name } of firstHalf.slice(1, -1)) await storage.remove(name)

@@ -6,7 +6,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /** A copy of the parts, one after the other. */
-export function joined(parts: Uint8Array | readonly Uint8Array[]): Uint8Array {
+export function joined(parts: Uint8Array | readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   if (parts instanceof Uint8Array) return parts.slice()
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
   let at = 0

@@ -11,8 +11,9 @@ export function sha256(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(createHash('sha256').update(bytes).digest())
 }
 
-export function sha256Hex(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
+/** The digest of the concatenated `pieces`. */
+export function sha256Hex(...pieces: readonly Uint8Array[]): string {
+  return pieces.reduce((hash, piece) => hash.update(piece), createHash('sha256')).digest('hex')
 }
 
 /** The scrypt digest of `text`, in hex. It is slow on purpose, so that trying many texts against a digest is expensive. */

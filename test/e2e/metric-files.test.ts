@@ -29,7 +29,7 @@ function recorded(statistics: Record<string, number>) {
     run: 'ab12',
     storage: {
       read: async (name) => files.get(name) ?? null,
-      write: async (name, bytes) => void files.set(name, Buffer.from(bytes)),
+      write: async (name, bytes) => void files.set(name, Buffer.concat([bytes].flat())),
       append: async (name, bytes) => void files.set(name, Buffer.concat([files.get(name) ?? Buffer.alloc(0), bytes])),
     },
     unixSeconds: () => 1_700_000_000,

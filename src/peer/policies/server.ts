@@ -7,6 +7,7 @@
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
 import { actingState } from '../../store/swarm-policies.ts'
+import { joined } from '../../util/bytes.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
@@ -90,7 +91,7 @@ export class PolicyServer {
     const { compute } = this.#options.ports.workers
     // Copied first, because `sealTensors` may transfer the arrays to another thread.
     const parameters = (best.state.parameters as Float32Array).slice()
-    const body = await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) }))
+    const body = joined(await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) })))
     return offered(compute, body, { ...best.facts, parameters })
   }
 }

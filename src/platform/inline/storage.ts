@@ -1,5 +1,5 @@
 /** The Storage port in memory. Tests can inspect `files`, and `secrets` holds the names that were written with the `secret` option. */
-import type { Storage } from '../../ports/storage.ts'
+import type { FileBytes, Storage } from '../../ports/storage.ts'
 import { joined } from '../../util/bytes.ts'
 
 export class MemoryStorage implements Storage {
@@ -10,8 +10,8 @@ export class MemoryStorage implements Storage {
     return this.files.get(name)?.slice() ?? null
   }
 
-  async write(name: string, bytes: Uint8Array, options?: { readonly secret?: boolean }): Promise<void> {
-    this.files.set(name, new Uint8Array(bytes))
+  async write(name: string, bytes: FileBytes, options?: { readonly secret?: boolean }): Promise<void> {
+    this.files.set(name, joined([bytes].flat()))
     if (options?.secret === true) this.secrets.add(name)
     else this.secrets.delete(name)
   }

@@ -34,7 +34,7 @@ export function inlineWorkers(
     },
     compute: {
       digest: async (values) => parameterDigest(values),
-      sealTensors: async (file) => sealTensors(file),
+      sealTensors: async (file) => [sealTensors(file)],
       chunkDigests: async (bytes, chunkBytes) => chunkDigests(bytes, chunkBytes),
       freeze: async (replica) => freezeReplica(replica),
       pass: async (pass, input) => pass.run(input),

@@ -30,7 +30,9 @@ export function folderStorage(folder: string, called = 'the data folder', verify
     read: (name) =>
       attempt(called, 'read', name, async () => {
         try {
-          return new Uint8Array(await readFile(join(folder, checked(name))))
+          const file = await readFile(join(folder, checked(name)))
+          // A small Buffer may lie in a pool. A large one is not copied, because it may hold a replay buffer.
+          return file.length === file.buffer.byteLength ? new Uint8Array(file.buffer) : new Uint8Array(file)
         } catch (error) {
           if (codeOf(error) === 'ENOENT') return null
           throw error

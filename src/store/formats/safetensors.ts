@@ -3,7 +3,9 @@
  * bytes. This module runs in Node and in a browser. Decoding checks every length before it copies anything, and throws `bad_tensors` with
  * the problem in `data`.
  */
+
 import type { Tensor, TensorFile } from '../../ports/tensors.ts'
+import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_TENSOR_HEADER_BYTES, MAX_TENSORS } from '../../wire/limits.ts'
 
@@ -25,7 +27,12 @@ interface Entry {
 }
 
 /** Encodes a file. `metadata` comes first in the header, in the order of its keys. No tensor may be named `__metadata__`. */
-export function encodeSafetensors({ tensors, metadata }: TensorFile): Uint8Array {
+export function encodeSafetensors(file: TensorFile): Uint8Array {
+  return joined(safetensorsPieces(file))
+}
+
+/** The bytes of `encodeSafetensors` without a copy of the tensors: the header, and then a view of each tensor's own memory. */
+export function safetensorsPieces({ tensors, metadata }: TensorFile): Uint8Array[] {
   // Put the tensors with the widest elements first, so that every tensor is aligned.
   const rank = ({ data }: Tensor) => TYPES.findIndex(({ array }) => data instanceof array)
   const named = Object.entries(tensors).sort(([a, x], [b, y]) => rank(x) - rank(y) || (a < b ? -1 : 1))
@@ -39,16 +46,11 @@ export function encodeSafetensors({ tensors, metadata }: TensorFile): Uint8Array
   }
   const text = new TextEncoder().encode(JSON.stringify(header))
   const headerBytes = Math.ceil(text.length / LENGTH_BYTES) * LENGTH_BYTES
-  const bytes = new Uint8Array(LENGTH_BYTES + headerBytes + end)
+  const bytes = new Uint8Array(LENGTH_BYTES + headerBytes)
   new DataView(bytes.buffer).setBigUint64(0, BigInt(headerBytes), true)
   bytes.set(text, LENGTH_BYTES)
   bytes.fill(0x20, LENGTH_BYTES + text.length, LENGTH_BYTES + headerBytes)
-  let at = LENGTH_BYTES + headerBytes
-  for (const [, { data }] of named) {
-    bytes.set(new Uint8Array(data.buffer, data.byteOffset, data.byteLength), at)
-    at += data.byteLength
-  }
-  return bytes
+  return [bytes, ...named.map(([, { data }]) => new Uint8Array(data.buffer, data.byteOffset, data.byteLength))]
 }
 
 /** Decodes a file. The tensors' arrays are copies, and share no memory with `bytes`. */

@@ -1,17 +1,24 @@
 /**
  * Safetensors files with a checksum ("sealed", see seal.ts), so that damage can be detected. Any safetensors reader can still read them.
  */
+
 import type { StateArray } from '../../ports/replica.ts'
 import type { TensorFile } from '../../ports/tensors.ts'
+import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'
-import { decodeSafetensors, encodeSafetensors } from './safetensors.ts'
+import { decodeSafetensors, safetensorsPieces } from './safetensors.ts'
 import { SEAL_AT, SEAL_DIGITS, sealIn } from './seal.ts'
 
-export function sealTensors({ tensors, metadata }: TensorFile): Uint8Array {
-  const bytes = encodeSafetensors({ tensors, metadata: { sha256: '0'.repeat(SEAL_DIGITS), ...metadata } })
-  bytes.set(new TextEncoder().encode(sha256Hex(bytes)), SEAL_AT)
-  return bytes
+export function sealTensors(file: TensorFile): Uint8Array {
+  return joined(sealPieces(file))
+}
+
+/** The bytes of `sealTensors` in pieces that share the tensors' memory, for a file that may be too large to copy. */
+export function sealPieces({ tensors, metadata }: TensorFile): Uint8Array[] {
+  const pieces = safetensorsPieces({ tensors, metadata: { sha256: '0'.repeat(SEAL_DIGITS), ...metadata } })
+  pieces[0]!.set(new TextEncoder().encode(sha256Hex(...pieces)), SEAL_AT)
+  return pieces
 }
 
 /** Wraps each array as a one-dimensional tensor. */
@@ -23,7 +30,7 @@ export function vectors(arrays: Readonly<Record<string, StateArray>>): TensorFil
 export function openSealed(bytes: Uint8Array): TensorFile {
   const seal = sealIn(bytes)
   if (seal === null) throw bad('it has no checksum')
-  if (sha256Hex(seal.of) !== seal.sha256) throw bad('its checksum does not match its bytes')
+  if (sha256Hex(...seal.of) !== seal.sha256) throw bad('its checksum does not match its bytes')
   const { tensors, metadata } = decodeSafetensors(bytes)
   const { sha256: _, ...rest } = metadata
   return { tensors, metadata: rest }

@@ -4,6 +4,7 @@ import type { ComputeCalls } from '../../../src/platform/node/entries/compute-wo
 import type { PlayCalls } from '../../../src/platform/node/entries/play-worker.ts'
 import { CalledThread, type ThreadFailure } from '../../../src/platform/node/threads/called-thread.ts'
 import { openSealed, vectors } from '../../../src/store/formats/sealed-tensors.ts'
+import { joined } from '../../../src/util/bytes.ts'
 import { presetSettings } from '../../support/preset-settings.ts'
 
 const toError = ({ kind }: ThreadFailure) => new Error(kind)
@@ -14,7 +15,7 @@ test('an error costs only its call, buffers move, and an ended thread fails open
   const weights = Float32Array.of(1, 2, 3)
   const { result } = await thread.call('sealTensors', [{ tensors: vectors({ weights }), metadata: {} }], { transfer: [weights.buffer] })
   assert.equal(weights.length, 0)
-  assert.deepEqual([...openSealed(result).tensors.weights!.data], [1, 2, 3])
+  assert.deepEqual([...openSealed(joined(result)).tensors.weights!.data], [1, 2, 3])
   const open = assert.rejects(thread.call('digest', [Float32Array.of(1)]), { message: 'ended' })
   await thread.end()
   await open

@@ -13,8 +13,8 @@ export function sha256(bytes: Uint8Array): Uint8Array {
   return digestOf(bytes)
 }
 
-export function sha256Hex(bytes: Uint8Array): string {
-  return bytesToHex(digestOf(bytes))
+export function sha256Hex(...pieces: readonly Uint8Array[]): string {
+  return bytesToHex(pieces.reduce((hash, piece) => hash.update(piece), digestOf.create()).digest())
 }
 
 export function slowDigestHex(text: string, salt: string): string {

@@ -1,6 +1,6 @@
 /** Entry point of the helper thread, which hashes, encodes and processes large arrays for the main thread. */
 import { runPass } from '../../../average/threaded-passes.ts'
-import { sealTensors } from '../../../store/formats/sealed-tensors.ts'
+import { sealPieces } from '../../../store/formats/sealed-tensors.ts'
 import { arrayBytes, Garbage } from '../../../util/garbage.ts'
 import { takeMadeBytes } from '../../../util/memory.ts'
 import { parameterDigest } from '../../../util/sha256.ts'
@@ -26,10 +26,15 @@ const calls = {
   digest: counted((values: Float32Array) => parameterDigest(values)),
   chunkDigests: counted(chunkDigests),
   freeze: counted(freezeReplica),
-  sealTensors: counted(sealTensors),
+  sealTensors: counted(sealPieces),
   pass: counted(runPass),
 }
 
 export type ComputeCalls = typeof calls
 
-serveCalls(calls, { transfer: { freeze: ({ result }) => [result.body.buffer], sealTensors: ({ result }) => [result.buffer] } })
+serveCalls(calls, {
+  transfer: {
+    freeze: ({ result }) => [result.body.buffer],
+    sealTensors: ({ result }) => [...new Set(result.map(({ buffer }) => buffer))].filter((buffer) => buffer instanceof ArrayBuffer),
+  },
+})

@@ -2,11 +2,13 @@
  * Creates a new file and syncs it to disk. A secret is readable only by its owner, through mode 0600. Windows ignores modes, so there a
  * secret must be inside the user's profile or gets its own access control list. System errors, including EEXIST, are thrown as they are.
  */
+
 import { execFile } from 'node:child_process'
-import { type FileHandle, open, rm } from 'node:fs/promises'
+import { type FileHandle, open, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
 import { promisify } from 'node:util'
+import type { FileBytes } from '../../../ports/storage.ts'
 import { SYSTEM_PROGRAM_MS } from '../limits.ts'
 import { systemProgram } from './windows.ts'
 
@@ -22,7 +24,7 @@ const NO_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS']
  */
 export async function writeNewFile(
   path: string,
-  content: Uint8Array | string,
+  content: FileBytes | string,
   secret: boolean,
   mode = 0o644,
 ): Promise<{ readonly isPrivate: boolean }> {
@@ -30,7 +32,7 @@ export async function writeNewFile(
   try {
     // Restrict access while the file is still empty.
     const isPrivate = secret && (process.platform !== 'win32' || isInProfile(path) || (await restrict(path)))
-    await file.writeFile(content)
+    await writeFile(file, content)
     await sync(file)
     await file.close()
     return { isPrivate }

@@ -2,8 +2,10 @@
  * Replaces files whole or not at all: the content goes to a draft beside the file, is synced, and is then renamed. A failed write removes
  * its draft and leaves the earlier file as it was. System errors are thrown as they are.
  */
+
 import { chmod, chown, open, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import type { FileBytes } from '../../../ports/storage.ts'
 import { move, remove } from './busy-files.ts'
 import { sync, writeNewFile } from './new-file.ts'
 
@@ -12,7 +14,7 @@ export const DRAFT_SUFFIX = '.new'
 
 export interface WholeFile {
   readonly path: string
-  readonly content: Uint8Array | string
+  readonly content: FileBytes | string
   /** A secret gets mode 0600. Any other file keeps the mode and the owner of the file that it replaces. */
   readonly secret?: boolean
   /** The draft's path, which is overwritten. By default it is the same for each write, so that the next one removes what a crash left. */

@@ -41,9 +41,9 @@ export class ThreadCompute implements Compute {
     return this.#ask('freeze', [handed])
   }
 
-  async sealTensors(file: TensorFile): Promise<Uint8Array> {
+  async sealTensors(file: TensorFile): Promise<readonly Uint8Array[]> {
     const arrays = Object.values(file.tensors).map(({ data }) => data)
-    if (arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) <= INLINE_PASS_BYTES) return sealTensors(file)
+    if (arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) <= INLINE_PASS_BYTES) return [sealTensors(file)]
     const buffers = new Set(arrays.map(({ buffer }) => buffer))
     const own = [...buffers].filter((buffer): buffer is ArrayBuffer => buffer instanceof ArrayBuffer)
     return this.#ask('sealTensors', [file], { transfer: own })
