@@ -48,11 +48,12 @@ const rooms = {
     maths: [],
     networks: ['maths'],
     sizes: [],
+    frames: [],
     collect: ['networks', 'sizes', 'maths'],
-    replay: ['collect', 'networks', 'maths'],
-    sharing: ['replay', 'collect', 'networks', 'maths'],
+    replay: ['collect', 'networks', 'maths', 'frames'],
+    sharing: ['replay', 'collect', 'networks', 'maths', 'frames'],
     evaluate: ['collect', 'networks', 'maths'],
-    algorithms: ['sharing', 'replay', 'collect', 'networks', 'sizes', 'maths'],
+    algorithms: ['sharing', 'replay', 'collect', 'networks', 'sizes', 'maths', 'frames'],
   },
 }
 const folder = (names) => `^src/(${names.join('|')})(/|$)`

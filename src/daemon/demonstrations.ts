@@ -86,7 +86,8 @@ export class Demonstrations {
       const file = decodeNpz(bytes, MAX_FILE_BYTES, spaces.offsets !== undefined)
       const parts = criticOnlyParts(settings.wrappers)
       const isPartial = lacksParts(file, spaces, parts)
-      const read = readEpisodes(file, isPartial ? actorSpacesOf(settings) : spaces, product(settings.network.input), options)
+      const { observationBytes = product(settings.network.input) * Float32Array.BYTES_PER_ELEMENT } = settings.algorithm
+      const read = readEpisodes(file, isPartial ? actorSpacesOf(settings) : spaces, observationBytes, options)
       const episodes = isPartial ? withStandIns(read, spaces.observationSpace, parts, this.#rehearsed()?.ranges) : read
       const { lacksRewards } = episodes[0]!
       const imitates = Number(settings.algorithm.hyperparameters.imitationUpdates) > 0
@@ -235,6 +236,6 @@ export function withReplayed(settings: LearnerSettings, episodes: readonly Demon
     throw new Error(`this environment has action masks, which ${id} needs for each step; add the array "action_masks"`)
   return {
     ...settings,
-    demonstrations: wrapEpisodes(episodes, spaces, settings, normalisationOf(id, hyperparameters) === 'deferred').episodes,
+    demonstrations: wrapEpisodes(episodes, spaces, settings, normalisationOf(id, hyperparameters) === 'deferred').replayed(),
   }
 }

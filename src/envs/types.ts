@@ -78,6 +78,8 @@ export interface ObservationPart {
 export interface ImageScaling {
   readonly offsets: readonly number[]
   readonly factors: readonly number[]
+  /** Set by the wrapper `image`, whose values are those of `scaledPixel` (wrappers/image-scale.ts) with these fills. */
+  readonly fills?: readonly number[]
 }
 
 /**

@@ -28,7 +28,9 @@ const STEP_FLOATS = 6
 const ROW_MATRICES = 6
 const LEAST_ROW_SAMPLES = 4
 
-type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters'> }
+type Sized = Pick<LearnerSettings, 'network'> & {
+  readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters' | 'observationBytes'>
+}
 
 /** The peer that would run the learner. */
 export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
@@ -53,7 +55,6 @@ interface Sizes {
   readonly rolloutLength: number
   readonly batchSize?: number
   readonly replayCapacity?: number
-  readonly byteObservations?: boolean
   readonly workers?: number
   readonly policyLag?: number
   readonly inlineLag?: number
@@ -114,16 +115,7 @@ export function footprint(
   learner: Sized,
   { actors, until }: Holder,
 ): { readonly inEngine: readonly Use[]; readonly beside: readonly Use[] } {
-  const {
-    environments,
-    rolloutLength,
-    batchSize,
-    replayCapacity,
-    byteObservations = false,
-    workers,
-    inlineLag,
-    policyLag = 0,
-  } = sizesOf(learner)
+  const { environments, rolloutLength, batchSize, replayCapacity, workers, inlineLag, policyLag = 0 } = sizesOf(learner)
   const network = layout(learner.network)
   const { inputSize, parameterCount } = network
   const steps = environments * rolloutLength
@@ -162,8 +154,7 @@ export function footprint(
   if (!isOffPolicy) return { inEngine, beside: [rollout] }
   const stored = {
     capacity: replayCapacity,
-    observationSize: inputSize,
-    bytes: byteObservations,
+    observationBytes: learner.algorithm.observationBytes ?? inputSize * FLOAT_BYTES,
     hindsight: learner.algorithm.hyperparameters.hindsight,
   }
   requireReplayFits(stored)

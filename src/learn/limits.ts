@@ -13,7 +13,7 @@ export const MAX_GRAPH_FLOATS = 16 * 1_048_576
 export const MAX_ORTHOGONAL_WORK = 2_147_483_648
 
 /**
- * The largest replay buffer, 2 GiB: twenty million observations of a small task, or 2 million of MinAtar as bytes. A larger size is
+ * The largest replay buffer, 2 GiB: twenty million observations of a small task, or 300,000 of Atari. A larger size is
  * probably a mistake.
  */
 export const MAX_REPLAY_BYTES = 2_048 * 1_048_576

@@ -21,11 +21,11 @@ import { collectsAlone, defaultLag, requireLagFits } from './defaults/policy-lag
 import { fittedPreset, fittedToNetwork } from './defaults/recipe.ts'
 import { withSuitedRules } from './defaults/replay.ts'
 import { besideGrids } from './defaults/shapes.ts'
+import { defaultCapacity, observationBytesOf, withEntryReplay } from './defaults/stored-bytes.ts'
 import { readsTables, requireLayout } from './defaults/tables.ts'
 import { withUsefulRange } from './defaults/useful-range.ts'
 import { planWrappers, withGamma } from './defaults/wrappers.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
-import { DEFAULT_REPLAY_BYTES } from './limits.ts'
 import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
@@ -41,6 +41,8 @@ export interface TaskPlan {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** The number of values in each of the wrappers' running statistics. */
   readonly normaliserSizes: readonly number[]
+  /** The memory of one stored observation, if that is less than its floats take. */
+  readonly observationBytes?: number
   /** The rule by which rollout and minibatch sizes follow the run's length. Absent if the hyperparameters fix them for the whole run. */
   readonly sizing?: Sizing
   /** Set if the run uses PPO's general defaults, and gossip peers may each collect a fraction of one rollout. */
@@ -83,13 +85,18 @@ export function planTask(task: Task): TaskPlan {
   requireAsymmetric(task, network, seen.observationSpace)
   requireLayout(task, network, wrappers)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
-  const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
-  const unfitted = tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen, wrapped.actionSpace)
+  const observationBytes = observationBytesOf(task, seen.observationSpace, wrappers)
+  const storedBytes = observationBytes ?? seen.observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
+  const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped, storedBytes)
+  const unfitted = tuned
+    ? withEntryReplay(hyperparameters, task, storedBytes)
+    : withSuitedRules(untunedValues, task, chosen, wrapped.actionSpace)
   const values = fitted === null ? unfitted : fittedToNetwork(fitted.hyperparameters, network, task.given)
   return {
     ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
     ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
     wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
+    ...(observationBytes && { observationBytes }),
     normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
     network: withLogStd(withActivation(withUsefulRange(network, task, wrappers, inner), task.activation), task.logStdInit),
     hyperparameters: withDemonstrations(values, task, chosen),
@@ -156,12 +163,13 @@ function fittedTo(
 function limitedForSpaces(
   { hyperparameters, given = [] }: Task,
   { observationSpace, actionSpace }: VectorEnvironment,
+  storedBytes: number,
 ): Readonly<Record<string, HyperValue>> {
   const observationBytes = observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
   const { environments } = hyperparameters
   const most = {
     rolloutLength: fragmentInMemory(observationBytes, Number(environments ?? 1)),
-    replayCapacity: Math.max(1, Math.floor(DEFAULT_REPLAY_BYTES / observationBytes)),
+    replayCapacity: defaultCapacity(storedBytes),
     ...(actionSpace.kind === 'box' ? { entropyCoefficient: 0 } : {}),
   }
   const lower = Object.entries(most).filter(([name, limit]) => !given.includes(name) && Number(hyperparameters[name]) > limit)

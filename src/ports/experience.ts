@@ -1,4 +1,5 @@
 /** The experience that learners share (transitions or rollouts), and the formats that describe its dimensions. */
+import type { PackedPart } from './frames.ts'
 
 /** The layout of shared experience. It is derived from the manifest, so all peers of a run agree on it. */
 export type ExperienceFormat = TransitionFormat | RolloutFormat
@@ -6,8 +7,8 @@ export type ExperienceFormat = TransitionFormat | RolloutFormat
 export interface TransitionFormat {
   readonly kind: 'transitions'
   readonly observationSize: number
-  /** True if observations are integers from 0 to 255. */
-  readonly bytes: boolean
+  /** Set if messages hold each frame of their observations once, in its own type. */
+  readonly packing?: Packing
   /** The number of discrete actions, or null if an action is `actionWidth` continuous values from -1 to 1. */
   readonly actions: number | null
   readonly actionWidth?: number
@@ -18,6 +19,15 @@ export interface TransitionFormat {
    * transitions.
    */
   readonly together?: true
+}
+
+export interface Packing {
+  /** The values of an observation that are in none of the `parts`, and are sent as floats. */
+  readonly plainSize: number
+  /** The images and long vectors. Each has `planes` planes of `length` values in an observation. */
+  readonly parts: readonly { readonly planes: number; readonly length: number }[]
+  /** The bytes that the parts of one transition take if it shares no frame with another. */
+  readonly transitionBytes: number
 }
 
 export interface RolloutFormat {
@@ -43,6 +53,8 @@ export interface RolloutFormat {
 /** n transitions of m steps each, with d floats per observation, for algorithms with a replay buffer. */
 export interface SharedTransitions {
   readonly kind: 'transitions'
+  /** Present if the format has a `packing`: the parts of the n observations, and then of the n next ones. d is then `plainSize`. */
+  readonly parts?: readonly PackedPart[]
   /** [n, d] */
   readonly observations: Float32Array
   /** [n, d]. If the discount is 0, this repeats the observation. */

@@ -3,7 +3,7 @@
  * local to this machine. All values can be structured-cloned.
  */
 
-import type { Demonstration } from './demonstrations.ts'
+import type { ReplayedDemonstrations } from './demonstrations.ts'
 import type { InstanceUse, Sharing } from './files.ts'
 import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
@@ -127,7 +127,7 @@ export interface LearnerSettings {
    * Demonstrations for an off-policy learner's batches, already transformed as the run's wrappers would transform them. Absent if this peer
    * has none.
    */
-  readonly demonstrations?: readonly Demonstration[]
+  readonly demonstrations?: ReplayedDemonstrations
   /** Absent unless the run is a hyperparameter search. */
   readonly search?: SearchSettings
   /** The most environment steps per second. If null or absent, there is no limit. */
@@ -165,6 +165,11 @@ export interface Circumstances {
   readonly freeInstances?: true
   /** The time limit of an episode in steps. Set only if episodes are not known to end sooner, and few of them fit the run's budget. */
   readonly episodeSteps?: number
+  /**
+   * The memory of one stored observation, in which each frame counts once and in the type that the creator measured. Set only if that is
+   * less than the network's input takes as floats.
+   */
+  readonly observationBytes?: number
 }
 
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */

@@ -50,7 +50,7 @@ import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { withPresetForBudget } from './preset-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
-import { entryFlags, startsFromSb3 } from './sb3/entry.ts'
+import { entryFlags, isLeftToPlan, startsFromSb3 } from './sb3/entry.ts'
 import { readEnvWrappers } from './sb3/env-wrappers.ts'
 import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
@@ -242,7 +242,7 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
     ...(given.demonstrations !== undefined && { isCloned: true }),
     ...choices,
     hyperparameters,
-    given: Object.keys({ ...(isEntry && usual?.hyperparameters), ...own }),
+    given: Object.keys({ ...(isEntry && usual?.hyperparameters), ...own }).filter((name) => !(isEntry && isLeftToPlan(name, sets))),
   }
   const shortest = base?.adapts ? { ...hyperparameters, rolloutLength: 1, ...own } : hyperparameters
   if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: shortest }))

@@ -20,7 +20,7 @@ import { upgradeState } from './upgrade-checkpoint.ts'
 
 const KIND = 'grapevine checkpoint'
 /** Raise this whenever a learner requires a further field, and add that field in upgrade-checkpoint.ts. */
-const VERSION = 2
+const VERSION = 3
 const FORMAT = `${KIND} ${VERSION}`
 
 /** The result of evaluating a checkpoint's parameters on whole episodes. */
@@ -126,7 +126,7 @@ export function isCheckpoint(bytes: Uint8Array): boolean {
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   const { tensors, metadata } = opened(bytes)
   const state = Object.fromEntries(Object.entries(tensors).map(([name, { data }]) => [name, data]))
-  return { ...checkpointHeader(metadata), state: metadata.format === FORMAT ? state : upgradeState(state) }
+  return { ...checkpointHeader(metadata), state: upgradeState(state, versionIn(metadata.format, KIND)!) }
 }
 
 export function checkpointHeader(metadata: TensorFile['metadata']): CheckpointHeader {

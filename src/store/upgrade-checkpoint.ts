@@ -1,6 +1,6 @@
 /**
- * Gives the state in a checkpoint of format 1, which releases up to 0.9.0 wrote, the fields that today's learner requires. Only the decoded
- * value changes, never the file. A state that can only act has no field that calls for an addition, and stays as it is.
+ * Gives the state in a checkpoint of an earlier format the fields that today's learner requires. Releases up to 0.9.0 wrote format 1, and
+ * 0.10.0 wrote format 2. Only the decoded value changes, never the file. A state that can only act stays as it is.
  */
 import type { LearnerState, StateArray } from '../ports/replica.ts'
 
@@ -31,7 +31,22 @@ const ADDED: readonly (readonly [RegExp, (prefix: string, state: LearnerState) =
   ],
 ]
 
-export function upgradeState(stored: LearnerState): LearnerState {
+export function upgradeState(stored: LearnerState, format: number): LearnerState {
+  const second = format < 2 ? withAddedFields(stored) : stored
+  return format < 3 ? withReplayRows(second) : second
+}
+
+/**
+ * Formats 1 and 2 held a replay buffer's observations as whole rows, stacked and scaled, in floats or in bytes. Only the learner knows their
+ * space, so it takes the frames out of these rows when it restores them (learn/replay/replay.ts).
+ */
+function withReplayRows(stored: LearnerState): LearnerState {
+  const renamed = (name: string, array: StateArray) =>
+    name.replace(/(?<=algorithm\/replay\/)observations$/, array instanceof Uint8Array ? 'byteRows' : 'rows')
+  return Object.fromEntries(Object.entries(stored).map(([name, array]) => [renamed(name, array), array]))
+}
+
+function withAddedFields(stored: LearnerState): LearnerState {
   const state: Record<string, StateArray> = { ...stored }
   for (const name of Object.keys(stored))
     for (const [pattern, fieldsBeside] of ADDED) {

@@ -4,17 +4,18 @@
  * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either as many whole newer batches as
  * fit into MAX_EXPERIENCE_BYTES, or `nothing`.
  *
- * Before anything is allocated, a response must have exactly the length that the run's format implies. Then every value is checked: numbers
+ * Before anything is allocated, a response must have the length that the run's format and its own counts imply. Then every value is checked: numbers
  * must be finite, actions within the action space and allowed by their mask, flags 0 or 1, log-probabilities of discrete actions at most 0,
  * discounts in [0, 1], and TD errors at least 0. The learner decides whether rewards are plausible.
  *
- * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, discrete actions uint32, and observations bytes if the
- * format sets `bytes`. Masks come last, with one byte per entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an
- * absent agent.
+ * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, and discrete actions uint32. Masks have one byte per
+ * entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an absent agent. If the format has a `packing`, the
+ * transitions' frames come last (packed-frames.ts).
  *
  * In a format, `actions` is the number of discrete actions (null otherwise), and `actionWidth` is the number of values in an action.
  * `choices` has the sizes of a composite action's discrete components.
  */
+
 import type {
   ExperienceFormat,
   RolloutFormat,
@@ -28,6 +29,7 @@ import { decodeWhole, Reader, Writer } from './binary.ts'
 import { readFloats, writeFloats } from './floats.ts'
 import { RUN_PREFIX_BYTES } from './frame.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_EXPERIENCE_VALUE, MAX_REQUEST_BYTES } from './limits.ts'
+import { packedBytes, packingHeaderBytes, readPacked, writePacked } from './packed-frames.ts'
 
 /**
  * Identifies one batch that a peer offers. `incarnation` rises each time the peer restarts, so a peer never uses the same pair of numbers
@@ -70,18 +72,30 @@ const REQUEST_BYTES = 1 + 16
 /** A response's header: kind, run id prefix, offer number and count. */
 const HEADER_BYTES = 1 + RUN_PREFIX_BYTES + 16 + 4
 
-/** The size of a response in bytes. `count` is the number of transitions, or for a rollout the number of truncated steps. */
+/**
+ * The size of a response in bytes. `count` is the number of transitions, or for a rollout the number of truncated steps. Packed frames
+ * count with their expected size.
+ */
 export function experienceBytes(format: ExperienceFormat, count: number): number {
-  return HEADER_BYTES + (format.kind === 'transitions' ? count * transitionBytes(format) : rolloutBytes(format, count))
+  const packing = format.kind === 'transitions' ? format.packing : undefined
+  return fixedBytes(format, count) + (packing === undefined ? 0 : packingHeaderBytes(packing) + count * packing.transitionBytes)
 }
 
 /** The most transitions that fit into one response. */
 export function mostTransitions(format: TransitionFormat): number {
-  return Math.floor((MAX_EXPERIENCE_BYTES - HEADER_BYTES) / transitionBytes(format))
+  const empty = experienceBytes(format, 0)
+  return Math.floor((MAX_EXPERIENCE_BYTES - empty) / (experienceBytes(format, 1) - empty))
 }
 
-function transitionBytes(format: TransitionFormat): number {
-  return 2 * format.observationSize * (format.bytes ? 1 : 4) + 4 * (3 + (format.actionWidth ?? 1)) + maskBytes(format)
+/** The size of a response without its packed frames. */
+function fixedBytes(format: ExperienceFormat, count: number): number {
+  if (format.kind === 'rollout') return HEADER_BYTES + rolloutBytes(format, count)
+  return HEADER_BYTES + count * (8 * plainSize(format) + 4 * (3 + (format.actionWidth ?? 1)) + maskBytes(format))
+}
+
+/** The values of an observation that are sent as floats. */
+function plainSize({ packing, observationSize }: TransitionFormat): number {
+  return packing?.plainSize ?? observationSize
 }
 
 function rolloutBytes(format: RolloutFormat, finals: number): number {
@@ -152,7 +166,7 @@ export function encodeExperienceResponse(response: ExperienceResponse, format: E
   const { runPrefix, number, experience } = response
   const { observationSize } = format
   const count = experience.kind === 'transitions' ? experience.rewards.length : experience.finalObservations.length / observationSize
-  const bytes = experienceBytes(format, count)
+  const bytes = fixedBytes(format, count) + (experience.kind === 'transitions' ? packedBytes(experience.parts ?? []) : 0)
   if (bytes > MAX_EXPERIENCE_BYTES) {
     throw new GrapevineError('bad_value', 'local', `Experience of ${bytes} bytes is over the limit of ${MAX_EXPERIENCE_BYTES}.`)
   }
@@ -162,20 +176,18 @@ export function encodeExperienceResponse(response: ExperienceResponse, format: E
   writer.u53(number.incarnation)
   writer.u53(number.sequence)
   writer.u32(count)
-  if (experience.kind === 'transitions') writeTransitions(writer, experience, format.kind === 'transitions' && format.bytes)
+  if (experience.kind === 'transitions') writeTransitions(writer, experience)
   else writeRollout(writer, experience)
   return writer.bytes
 }
 
-function writeTransitions(writer: Writer, experience: SharedTransitions, bytes: boolean): void {
-  for (const observations of [experience.observations, experience.nextObservations]) {
-    if (bytes) writer.reserve(observations.length).set(observations)
-    else writeVector(writer, observations)
-  }
+function writeTransitions(writer: Writer, experience: SharedTransitions): void {
+  for (const observations of [experience.observations, experience.nextObservations]) writeVector(writer, observations)
   if (experience.actions instanceof Int32Array) writeActions(writer, experience.actions)
   else writeVector(writer, experience.actions)
   for (const values of [experience.rewards, experience.discounts, experience.tdErrors]) writeVector(writer, values)
   if (experience.nextMasks !== undefined) writer.set(experience.nextMasks)
+  writePacked(writer, experience.parts ?? [])
 }
 
 function writeRollout(writer: Writer, experience: SharedRollout): void {
@@ -213,15 +225,19 @@ function readResponse(kind: number, reader: Reader, length: number, format: Expe
   const runPrefix = reader.bytes(RUN_PREFIX_BYTES).slice()
   const number = { incarnation: reader.u53(), sequence: reader.u53() }
   const count = reader.u32()
-  if (length !== experienceBytes(format, count)) throw badMessage(`it has ${length} bytes where ${experienceBytes(format, count)} belong`)
+  const fixed = fixedBytes(format, count)
+  const isPacked = format.kind === 'transitions' && format.packing !== undefined
+  if (isPacked ? length < fixed : length !== fixed) throw badMessage(`it has ${length} bytes where ${fixed} belong`)
+  // Transitions that share all their frames take few bytes here, but whole rows in the learner.
+  if (isPacked && count > mostTransitions(format)) throw badMessage(`it brings ${count} transitions`)
   if (format.kind === 'rollout') return { kind: 'experience', runPrefix, number, experience: readRollout(reader, format, count) }
   if (count === 0) throw badMessage('it brings no transition')
   return { kind: 'experience', runPrefix, number, experience: readTransitions(reader, format, count) }
 }
 
 function readTransitions(reader: Reader, format: TransitionFormat, count: number): SharedTransitions {
-  const { observationSize, bytes, actions: choices, actionWidth = 1, masked = false } = format
-  const read = () => (bytes ? Float32Array.from(reader.bytes(count * observationSize)) : readObservations(reader, count * observationSize))
+  const { packing, actions: choices, actionWidth = 1, masked = false } = format
+  const read = () => readObservations(reader, count * plainSize(format))
   return {
     kind: 'transitions',
     observations: read(),
@@ -234,6 +250,7 @@ function readTransitions(reader: Reader, format: TransitionFormat, count: number
     discounts: readVector(reader, count, 'a discount', (value) => value >= 0 && value <= 1),
     tdErrors: readVector(reader, count, 'an error', (value) => value >= 0 && Number.isFinite(value)),
     ...(masked ? { nextMasks: readMasks(reader, count, format) } : {}),
+    ...(packing && { parts: readPacked(reader, packing, 2 * count, badMessage) }),
   }
 }
 

@@ -336,6 +336,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     pretrained: z.exactOptional(z.literal(true)),
     freeInstances: z.exactOptional(z.literal(true)),
     episodeSteps: z.exactOptional(count),
+    observationBytes: z.exactOptional(count),
     // A rollout has `perRoot` times the square root of the run's steps. `given` lists the sizes that the user has fixed.
     sizing: z.exactOptional(
       z.strictObject({

@@ -1,6 +1,6 @@
 /**
- * Turns a manifest of protocol 1, which releases up to 0.9.0 stored, into today's form. Only the decoded value changes: the stored bytes
- * remain the run's manifest, in later checkpoints and for joiners, because their hash is the run id.
+ * Turns a manifest that an earlier release stored into today's form. Releases up to 0.9.0 had protocol 1. Only the decoded value changes:
+ * the stored bytes remain the run's manifest, in later checkpoints and for joiners, because their hash is the run id.
  *
  * The input is not validated yet and may come from any peer, so nothing here throws, and the caller validates the result. The constants
  * describe what stored runs meant, and must not follow later defaults.
@@ -49,8 +49,23 @@ const OMITTED = new Map<unknown, Fields>(
   }),
 )
 
-/** Returns `value` itself unless it is a manifest of protocol 1. It may also be the manifest in a saved output of `--dry-run`. */
+/** Returns `value` itself unless it is a manifest of an earlier release. It may also be the manifest in a saved output of `--dry-run`. */
 export function upgradeManifest(value: unknown): unknown {
+  return withoutByteObservations(fromFirstProtocol(value))
+}
+
+/** Up to 0.10.0, this hyperparameter promised observations of one byte a value. A replay buffer now finds the type itself. */
+function withoutByteObservations(value: unknown): unknown {
+  const { algorithm, network } = fieldsOf(value)
+  const { byteObservations, ...hyperparameters } = fieldsOf(fieldsOf(algorithm).hyperparameters)
+  if (byteObservations === undefined) return value
+  const { input } = fieldsOf(network)
+  const isSized = byteObservations === true && Array.isArray(input) && input.every(Number.isInteger)
+  const size = isSized && { observationBytes: input.reduce((product, length) => product * length, 1) }
+  return { ...fieldsOf(value), algorithm: { ...fieldsOf(algorithm), hyperparameters, ...size } }
+}
+
+function fromFirstProtocol(value: unknown): unknown {
   const { protocol, needs: _, ...stored } = fieldsOf(value)
   if (!Array.isArray(protocol) || protocol[0] !== 1) return value
   const minor = typeof protocol[1] === 'number' ? protocol[1] : 0

@@ -1,4 +1,5 @@
 /** Sequence observations of modules: their flat form, what is refused, the choice of maxRows, demonstrations and memory. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
@@ -11,6 +12,7 @@ import { readEpisodes } from '../../src/learn/demonstrations/read.ts'
 import { requireFits } from '../../src/learn/footprint.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { readAssignments } from '../../src/settings/readers.ts'
+import { observationsOf } from '../support/demonstrations.ts'
 import * as queue from '../support/queue-env.ts'
 import { findingsOf } from '../support/rehearsal.ts'
 
@@ -98,7 +100,7 @@ test('demonstrations may be padded to any number of rows', () => {
   const read = (rows: number) => {
     const { observationSpace, actionSpace } = makeEnv('Queue-v0', padded(rows))
     const file = new Map(Object.entries(arrays).map(([name, array]) => [name, () => array]))
-    return [...readEpisodes(file, { observationSpace, actionSpace, masked: false }, 3 * rows)[0]!.observations]
+    return [...observationsOf(readEpisodes(file, { observationSpace, actionSpace, masked: false }, 12 * rows)[0]!, 3 * rows)]
   }
   assert.deepEqual(read(3), [4, 5, 1, 0, 0, 0, 0, 0, 0, 4, 5, 1, 6, 7, 1, 0, 0, 0])
   assert.throws(() => read(1), /step 1.*more than 1 rows; give --set maxRows=32/)

@@ -1,4 +1,5 @@
 /** The names and layouts that files of demonstrations have, and the episodes that are read from them. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { boxSpace } from '../../src/envs/spaces.ts'
@@ -6,6 +7,7 @@ import { MAX_EPISODES } from '../../src/learn/demonstrations/limits.ts'
 import { readEpisodes, type Spaces } from '../../src/learn/demonstrations/read.ts'
 import { wrapEpisodes } from '../../src/learn/demonstrations/wrapped.ts'
 import type { NumericArray } from '../../src/ports/demonstrations.ts'
+import { observationsOf } from '../support/demonstrations.ts'
 import { presetSettings } from '../support/preset-settings.ts'
 
 const SPACES: Spaces = { observationSpace: boxSpace([2], 0, 99), actionSpace: { kind: 'discrete', n: 2 }, masked: false }
@@ -24,7 +26,10 @@ function read(file: File, spaces: Partial<Spaces> = {}): string {
   const warnings: string[] = []
   const episodes = readEpisodes(arraysOf(file), { ...SPACES, ...spaces }, 2, { isReplayed: true, warn: (text) => warnings.push(text) })
   const texts = episodes.map(
-    ({ observations, terminated }) => observations.filter((_, i) => i % 2 === 0).join('') + (terminated ? 'T' : ''),
+    (episode) =>
+      observationsOf(episode, 2)
+        .filter((_, i) => i % 2 === 0)
+        .join('') + (episode.terminated ? 'T' : ''),
   )
   return [texts.join(' '), ...warnings].join('; ')
 }
@@ -99,7 +104,7 @@ test('the arrays of a replay buffer are read by environment, across its wrap-aro
 test('images with their channels first are turned', () => {
   const file = { observations: [[rows('123 456', digits), rows('789 000', digits)]], actions: [0] }
   const [episode] = readEpisodes(arraysOf(file), { ...SPACES, observationSpace: boxSpace([2, 3, 2], 0, 9) }, 12)
-  assert.equal(episode!.observations.subarray(0, 12).join(''), '172839405060')
+  assert.equal(observationsOf(episode!, 12).subarray(0, 12).join(''), '172839405060')
 })
 
 test('pairs without rewards leave the reward normaliser empty', () => {

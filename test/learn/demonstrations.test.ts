@@ -19,7 +19,7 @@ import { replayBatch } from '../../src/learn/replay/replay.ts'
 import type { GroupState, Part } from '../../src/ports/group.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { finished, type Player, recorded } from '../support/demonstrations.ts'
+import { finished, observationsOf, type Player, recorded } from '../support/demonstrations.ts'
 import { presetSettings } from '../support/preset-settings.ts'
 import { assertClose } from './helpers.ts'
 import { parametersOf } from './toy.ts'
@@ -33,11 +33,11 @@ const BOUNDED: Spaces = { ...SPACES, actionSpace: boxSpace([1], 0, 4), masked: f
 const FILE: Lists = { observations: [1, 2, 3, 4, 5], actions: [0, 1, 0], rewards: [1, 2, 4], terminations: [1, 0, 0] }
 const rowsOf = (text: string) => text.split(' ').map((row) => [...row].map(Number))
 
-function read(changes: Lists = {}, spaces = SPACES, inputSize = 1) {
+function read(changes: Lists = {}, spaces = SPACES, observationBytes = 4) {
   const arrays = Object.entries({ ...FILE, ...changes }).flatMap(([name, rows]) =>
     rows ? [[name, () => ({ shape: [rows.length, [rows[0]].flat().length], data: rows.flat() })] as const] : [],
   )
-  return readEpisodes(new Map(arrays), spaces, inputSize)
+  return readEpisodes(new Map(arrays), spaces, observationBytes)
 }
 
 function small(id: string, environment: string, hyperparameters = {}, memory = {}): LearnerSettings {
@@ -53,7 +53,7 @@ function small(id: string, environment: string, hyperparameters = {}, memory = {
 }
 
 test('a final observation follows its episode, is in next_observations, or repeats the one before', () => {
-  const seen = (changes: Lists) => read(changes).map(({ observations, terminated }) => `${observations} ${terminated}`)
+  const seen = (changes: Lists) => read(changes).map((episode) => `${observationsOf(episode, 1)} ${episode.terminated}`)
   assert.deepEqual(seen({}), ['1,2 true', '3,4,5 false'])
   assert.deepEqual(seen({ observations: [1, 3, 4], next_observations: [2, 4, 5] }), ['1,2 true', '3,4,5 false'])
   assert.deepEqual(seen({ observations: [1, 3, 4], terminations: undefined, timeouts: [0, 1, 0] }), ['1,3,3 false', '4,4 false'])
@@ -74,7 +74,7 @@ test('a refusal names episode and step', () => {
     [{ actions: [] }, /there is no episode/],
   ]
   for (const [changes, expected, spaces] of cases) assert.throws(() => read(changes, spaces), expected)
-  assert.throws(() => read({}, SPACES, 1e8), /as float32, over the limit/)
+  assert.throws(() => read({}, SPACES, 4e8), /the observations take .*, over the limit/)
   assert.throws(() => withReplayed(small('apex', 'CartPole-v1'), read(), SPACES), /add the array "action_masks"/)
   assert.throws(
     () => spacesOf({ ...small('ppo', 'CartPole-v1'), environment: { id: 'ConnectFour-v0', options: {} } }),
@@ -90,7 +90,7 @@ test('episodes pass the wrappers, scaled by the statistics of all', () => {
   const { episodes, normalisers } = wrapEpisodes(read({}, BOUNDED), BOUNDED, { ...small('ppo', 'CartPole-v1'), wrappers })
   assert.deepEqual([normalisers[0]!.count, ...normalisers[0]!.mean], [5, 3])
   assertClose(
-    episodes[1]!.observations,
+    observationsOf(episodes[1]!, 2),
     [0, 0, 0, 1, 1, 2].map((apart) => apart / Math.SQRT2),
   )
   assert.deepEqual([...episodes[1]!.actions, ...episodes[1]!.rewards], [-0.5, -1, 1, 1])
@@ -104,7 +104,9 @@ test('a shuffled item keeps its values, its flag and its action', () => {
   )
   const guesses = itemGuesses(spaces, episodes)
   assert.deepEqual(guesses, [rowsOf('01 23 45'), rowsOf('03 14 25')])
-  const copies = shuffledCopies(episodes, guesses[0]!, seededRandom(1)).slice(0, 60)
+  const copies = shuffledCopies(episodes, 7, guesses[0]!, seededRandom(1))
+    .slice(0, 60)
+    .map((copy) => ({ ...copy, observations: observationsOf(copy, 7) }))
   for (const {
     observations,
     actions: [action = 0],
@@ -187,7 +189,7 @@ test("SAC's actor waits for the critics, also beside shared replay", async () =>
 
 test('the last rows of a batch are demonstrated n-step transitions, whose actions are pulled ahead of allowed ones', () => {
   const batch = replayBatch(64, 1, 2)
-  const settings = { ...small('apex', 'CartPole-v1'), demonstrations: read({ action_masks: rowsOf('10 11 11 11 11') }) }
+  const settings = withReplayed({ ...small('apex', 'CartPole-v1'), wrappers: [] }, read({ action_masks: rowsOf('10 11 11 11 11') }), SPACES)
   const rows = DemonstratedRows.of(settings, batch, { demonstrationShare: 0.25, nStep: 2, gamma: 0.5 })!
   rows.sample(seededRandom(1))
   const pulls = (steps: number) => {

@@ -14,7 +14,7 @@ import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
 
-const FORMAT = { kind: 'transitions', observationSize: 2, bytes: false, actions: 3 } as const
+const FORMAT = { kind: 'transitions', observationSize: 2, actions: 3 } as const
 
 /** `count` transitions whose observations are `value`, with errors of `tdError`. */
 function transitions(value: number, count: number, changes: Partial<SharedTransitions> = {}): SharedTransitions {
@@ -32,14 +32,14 @@ function transitions(value: number, count: number, changes: Partial<SharedTransi
 
 /** An own memory of ten transitions (observations 1 to 10, errors as large) and what surrounds it. */
 function memory({ rows = 40, share = 0.2, open = 0 } = {}) {
-  const own = new PrioritisedReplay({ capacity: 64, observationSize: 2, bytes: false, alpha: 1 })
+  const own = new PrioritisedReplay({ capacity: 64, space: { shape: [2] }, alpha: 1 })
   for (let i = 1; i <= 10; i++) {
     const slot = own.push(Float32Array.of(i, i), 0)
     own.transition(slot, 0, 0.1 * i, 0.9, own.push(Float32Array.of(-i, -i), 0), i)
   }
   const batch = replayBatch(rows, 2)
   const random = seededRandom('foreign')
-  const foreign = new ForeignReplay({ own, batch, format: FORMAT, alpha: 1, share, open })
+  const foreign = new ForeignReplay({ own, batch, format: FORMAT, space: { shape: [2] }, nStep: 1, alpha: 1, share, open })
   /** How many rows of the next batch hold each observation. */
   const draw = () => {
     foreign.sample(random, 0.4)

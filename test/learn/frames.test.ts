@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ImageScaling } from '../../src/envs/types.ts'
-import { type StoredSpace, storeBytes } from '../../src/learn/frames/layout.ts'
+import { scaledPixel } from '../../src/envs/wrappers/image-scale.ts'
+import { storeBytes } from '../../src/learn/frames/layout.ts'
 import { FrameStore } from '../../src/learn/frames/store.ts'
 import { restoreFields, saveFields } from '../../src/learn/state.ts'
+import type { StoredSpace } from '../../src/ports/frames.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const [HEIGHT, WIDTH, READINGS] = [9, 11, 3]
@@ -33,7 +35,8 @@ function played({ channels, frames, scaling = { offsets: [0], factors: [1] }, ra
   const random = seededRandom(seed, 'frames')
   const scaled = (_: unknown, i: number) => {
     const channel = (i % channels) % scaling.offsets.length
-    return (Math.fround(raw(random.uniform())) - scaling.offsets[channel]!) * scaling.factors[channel]!
+    const [value, offset, factor] = [Math.fround(raw(random.uniform())), scaling.offsets[channel]!, scaling.factors[channel]!]
+    return scaling.fills ? scaledPixel(value, offset, factor, scaling.fills[channel]!) : (value - offset) * factor
   }
   let stack: Float32Array[] = []
   return Array.from({ length: steps }, (_, step) => {
@@ -63,6 +66,11 @@ const CAMERAS: Readonly<Record<string, readonly [Camera, valueBytes: number]>> =
   'bytes that the environment divides by 255': [{ ...GREY, scaling: { offsets: [0.4], factors: [3.3] }, raw: (u) => bytes(u) / 255 }, 1],
   'a board of -1, 0 and 1': [{ channels: 2, frames: 1, raw: (u) => Math.floor(3 * u) - 1 }, 1],
   'depth in millimetres': [{ ...GREY, scaling: { offsets: [3811.5], factors: [1 / 700] }, raw: (u) => Math.floor(65_536 * u) }, 2],
+  'bytes far beyond the measured contrast': [{ ...GREY, scaling: { offsets: [120], factors: [1 / 3], fills: [0] }, raw: bytes }, 1],
+  'depth with holes': [
+    { ...GREY, scaling: { offsets: [3811.5], factors: [1 / 70], fills: [4321.25] }, raw: (u) => (u < 0.1 ? 0 : Math.floor(9_000 * u)) },
+    2,
+  ],
   'depth in metres': [{ ...GREY, raw: (u) => 10 * u }, 4],
 }
 

@@ -51,7 +51,7 @@ function filled(goal: number, ending: 'terminated' | 'truncated', methods: objec
     test.mock.fn(makeEnv('Track-v0').computeRewards!),
   ]
   const hindsight = { ...returns, random, connect: () => computeRewards, layout: goalLayout(inner.observationSpace)!, scaling: null }
-  const replay = new PrioritisedReplay({ capacity: 29, observationSize: 2, bytes: false, alpha: 0, hindsight })
+  const replay = new PrioritisedReplay({ capacity: 29, space: { shape: [2] }, alpha: 0, hindsight })
   const experience = new Experience(experienceShape(environment, steps))
   const acting = { environment, network: { spec: {} } as EngineNetwork, random, seed: 0 }
   new Collector(acting, () => ({ act() {}, executable: (actions) => actions })).collect(null!, 0, experience)
@@ -149,7 +149,7 @@ test('a buffer of 0.3.0 opens, and its steps keep their real goals and rewards',
   const describe = (fields: StateFields) => replay.state(fields.under('algorithm/replay'))
   const { 'algorithm/replay/differences': differences, 'algorithm/replay/waiting': waiting, ...stored } = saveFields(describe)
   assert.ok(differences && waiting)
-  restoreFields(upgradeState(stored), describe)
+  restoreFields(upgradeState(stored, 1), describe)
   assert.deepEqual(drawn(replay), MISSING_9)
 })
 
@@ -168,15 +168,23 @@ test('an info that the ring has overwritten is reported as lost', () => {
 })
 
 test('shared replay sends relabelled transitions of finished episodes', () => {
-  const format = { kind: 'transitions', observationSize: 2, bytes: false, actions: 2 } as const
+  const format = { kind: 'transitions', observationSize: 2, actions: 2 } as const
   const { replay: own } = filled(9, 'truncated', {}, 8)
-  const { rewards, observations } = new SharedReplay({ own, batch: replayBatch(4, 2), format, alpha: 0, open: 0 }).offer(100)!
+  const { rewards, observations } = new SharedReplay({
+    own,
+    batch: replayBatch(4, 2),
+    format,
+    space: { shape: [2] },
+    nStep: 1,
+    alpha: 0,
+    open: 0,
+  }).offer(100)!
   assert.deepEqual([own.pushed, own.settled(0), rewards.length], [20, 16, 12])
   assert.ok(rewards.includes(4))
   for (const [i, reward] of rewards.entries()) assert.equal(reward === 4, observations[2 * i + 1] === observations[2 * i]! + 1)
 })
 
 test('the replay buffer grows by eight bytes a step', () => {
-  const size = { capacity: 1_024, observationSize: 2 }
+  const size = { capacity: 1_024, observationBytes: 8 }
   assert.equal(replayBytes({ ...size, hindsight: true }) - replayBytes(size), 8 * 1_024)
 })

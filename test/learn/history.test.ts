@@ -15,6 +15,7 @@ import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import { Faults } from '../../src/settings/faults.ts'
 import { taskChoices } from '../../src/settings/task-choices.ts'
+import { observationsOf } from '../support/demonstrations.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
 const ID = 'Toy/History'
@@ -127,7 +128,7 @@ test('the last actions leave the normaliser and the convolutions of a preset as 
 
 test('demonstrations show the recorded actions', () => {
   const episode = {
-    observations: Float32Array.of(0, 0, 1, 1, 2, 2),
+    observe: (step: number, into: Float32Array, row: number): void => into.set([step, step], 2 * row),
     actions: Float32Array.of(25, 10),
     rewards: new Float32Array(2),
   } as Parameters<typeof wrapEpisodes>[0][number]
@@ -137,7 +138,7 @@ test('demonstrations show the recorded actions', () => {
       { ...describedVector(ID, {}), masked: false },
       planned({}, { algorithm, actionHistory: 2 }),
     ).episodes
-    assert.deepEqual([...played!.observations.filter((_, i) => i % 4 >= 2)], [0, 0, 0, 0.5, 0.5, -1])
+    assert.deepEqual([...observationsOf(played!, 4).filter((_, i) => i % 4 >= 2)], [0, 0, 0, 0.5, 0.5, -1])
   }
 })
 

@@ -192,7 +192,7 @@ test('an actor of IMPALA scores its actions among those that were allowed', asyn
 })
 
 test("double-Q targets take the best action that is allowed in the next observation, through the memory's slots", () => {
-  const memory = new PrioritisedReplay({ capacity: 8, observationSize: 1, bytes: false, alpha: 1, maskSize: 3 })
+  const memory = new PrioritisedReplay({ capacity: 8, space: { shape: [1] }, alpha: 1, maskSize: 3 })
   const masks = Uint8Array.of(1, 1, 1, 0, 1, 1, 0, 0, 1)
   const slots = [0, 1, 2].map((row) => memory.push(Float32Array.of(10, 11, 12), row, masks))
   memory.transition(slots[0]!, 2, 1, 0.5, slots[1]!, 1)

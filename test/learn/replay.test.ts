@@ -9,7 +9,7 @@ import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
 
 function replayOf(changes: Partial<ReplayOptions> = {}): PrioritisedReplay {
-  return new PrioritisedReplay({ capacity: 8, observationSize: 2, bytes: false, alpha: 1, ...changes })
+  return new PrioritisedReplay({ capacity: 8, space: { shape: [2] }, alpha: 1, ...changes })
 }
 
 /** Stores [value, -value] and returns its slot. */
@@ -120,22 +120,9 @@ test('an absurd reward takes over no batch: a priority is at most a hundred time
   }
 })
 
-test('bytes hold whole numbers up to 255 and refuse the rest', () => {
-  const replay = replayOf({ bytes: true })
-  const slot = replay.push(Float32Array.of(0, 255), 0)
-  replay.transition(slot, 0, 0, 0, slot, 1)
-  const batch = replayBatch(1, 2)
-  replay.sample(seededRandom('bytes'), 0, batch)
-  assert.deepEqual(batch.observations, Float32Array.of(0, 255))
-  for (const value of [0.5, -1, 256, Number.NaN]) {
-    assert.throws(() => replay.push(Float32Array.of(0, value), 0), { code: 'observation' })
-  }
-})
-
 test('the memory is known beforehand, and too much of it refused before it is taken', () => {
-  assert.equal(replayBytes({ capacity: 1_000, observationSize: 4, bytes: false }), 1_000 * (16 + 16) + 2 * 1024 * 8)
-  assert.equal(replayBytes({ capacity: 1_000, observationSize: 4, bytes: true }), 1_000 * (4 + 16) + 2 * 1024 * 8)
-  const options = { capacity: 100_000_000, observationSize: 1_000_000, bytes: false }
+  assert.equal(replayBytes({ capacity: 1_000, observationBytes: 16 }), 1_000 * (16 + 16) + 2 * 1024 * 8)
+  const options = { capacity: 100_000_000, space: { shape: [1_000_000] }, observationBytes: 4_000_000 }
   assert.ok(replayBytes(options) > MAX_REPLAY_BYTES)
   assert.throws(() => replayOf(options), { code: 'replay_memory', message: /over the bound of 2048 MiB; lower replayCapacity/ })
 })
@@ -150,15 +137,15 @@ test('the memory takes what is said beforehand, in shared buffers, and no more h
     }
   } as typeof SharedArrayBuffer
   try {
-    for (const bytes of [false, true]) {
+    for (const size of [2, 40]) {
       taken = 0
-      const options = { capacity: 100, observationSize: 2, bytes, alpha: 0.6 }
+      const options = { capacity: 100, space: { shape: [size] }, observationBytes: 4 * size, alpha: 0.6 }
       const replay = new PrioritisedReplay(options)
       for (let i = 0; i < 1_000; i++) {
-        const slot = replay.push(Float32Array.of(i % 256, 1), 0)
+        const slot = replay.push(new Float32Array(size).fill(i), 0)
         replay.transition(slot, 0, 1, 0, slot, i)
       }
-      const batch = replayBatch(50, 2)
+      const batch = replayBatch(50, size)
       replay.sample(seededRandom('bound'), 0.4, batch)
       replay.update(batch.slots, new Float32Array(50).fill(3))
       assert.equal(replay.size, 100)
@@ -199,9 +186,9 @@ test('with alpha 0 the saved state is that of a sum tree of equal priorities, as
 
 for (const alpha of [0, 0.6]) {
   test(`with alpha ${alpha}, only the filled slots are saved, and a state with the whole buffer still opens`, () => {
-    const create = () => new PrioritisedReplay({ capacity: 4_096, observationSize: 100, bytes: false, actionWidth: 2, alpha })
+    const create = () => new PrioritisedReplay({ capacity: 4_096, space: { shape: [60] }, actionWidth: 2, alpha })
     const replay = create()
-    for (let i = 0; i < 10; i++) replay.transition(replay.push(new Float32Array(100).fill(i), 0), 0, i, 0, i, i)
+    for (let i = 0; i < 10; i++) replay.transition(replay.push(new Float32Array(60).fill(i), 0), 0, i, 0, i, i)
     const saved = saveFields((fields) => replay.state(fields))
     assert.ok(Object.values(saved).reduce((bytes, array) => bytes + array.byteLength, 0) < 5_000)
     const whole = Object.entries(saved).map(([name, array]) => {

@@ -135,7 +135,7 @@ test('observations are kept as they are and scaled when they are learned from, w
   const environment = { id: 'Toy/Units', options: {} }
   const learner = await createLearner(settings('Toy/Units', {}, { environment, network: plan.network, wrappers: plan.wrappers }))
   update(learner, 1_500)
-  const { 'algorithm/replay/observations': kept } = learner.saveState({ replay: true })
+  const { 'algorithm/replay/frames/floats': kept } = learner.saveState({ replay: true })
   assert.deepEqual(new Set(kept!.subarray(0, 100)), new Set([51_000, 49_000, Math.fround(0.0001)]))
   const evaluator = new Evaluator(
     wrapVector(makeVectorEnv('Toy/Units', 2), plan.wrappers),

@@ -5,12 +5,12 @@ import { PrioritisedReplay, replayBatch } from '../../src/learn/replay/replay.ts
 import { SharedReplay } from '../../src/learn/sharing/shared-replay.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
-const FORMAT = { kind: 'transitions', observationSize: 1, bytes: false, actions: 2 } as const
+const FORMAT = { kind: 'transitions', observationSize: 1, actions: 2 } as const
 const ROWS = 20
 
 /** A peer that saw the observations `first` and the `count - 1` after it, one after the other. */
 function peer(first: number, count: number) {
-  const own = new PrioritisedReplay({ capacity: 64, observationSize: 1, bytes: false, alpha: 0 })
+  const own = new PrioritisedReplay({ capacity: 64, space: { shape: [1] }, alpha: 0 })
   let before = own.push(Float32Array.of(first), 0)
   for (let i = 1; i <= count; i++) {
     const next = own.push(Float32Array.of(first + i), 0)
@@ -18,7 +18,7 @@ function peer(first: number, count: number) {
     before = next
   }
   const batch = replayBatch(ROWS, 1)
-  return { batch, replay: new SharedReplay({ own, batch, format: FORMAT, alpha: 0, open: 1 }) }
+  return { batch, replay: new SharedReplay({ own, batch, format: FORMAT, space: { shape: [1] }, nStep: 1, alpha: 0, open: 1 }) }
 }
 
 test('every transition reaches the other once, in pieces of any size, and pays as a step', () => {

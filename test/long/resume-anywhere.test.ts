@@ -101,7 +101,7 @@ test('a checkpoint without the fields that earlier releases lack is upgraded, an
   const state = stateAt(first, STEPS / 2)
   const earlier = Object.entries(state).filter(([name]) => !/\/(screen\/|faults\/|recentSlots|largestReward)/.test(name))
   assert.equal(Object.keys(state).length - earlier.length, 8)
-  resumed.restoreState(upgradeState(Object.fromEntries(earlier)))
+  resumed.restoreState(upgradeState(Object.fromEntries(earlier), 1))
   assert.deepEqual(resumed.saveState(WITH_REPLAY)['algorithm/environments'], state['algorithm/environments'])
   assert.notDeepEqual(stateAt(resumed, STEPS).parameters, state.parameters)
   for (const learner of [first, resumed]) learner.dispose()

@@ -1,4 +1,5 @@
 /** Files that NumPy and Minari wrote (test_demonstrations.py), as the daemon reads them. */
+
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
@@ -14,6 +15,7 @@ import type { Workers } from '../../src/ports/workers.ts'
 import type { PeerSettings } from '../../src/settings/settings.ts'
 import { decodeNpz } from '../../src/store/formats/npz.ts'
 import { imports } from '../envs/bridge/support.ts'
+import { observationsOf } from '../support/demonstrations.ts'
 import { presetSettings } from '../support/preset-settings.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { runPython } from './support.ts'
@@ -46,7 +48,7 @@ test('demonstrations from Python', { skip }, async (t) => {
     for (const form of forms) {
       const arrays = decodeNpz(readFileSync(join(folder, 'forms', form, 'demonstrations.npz')), MAX_FILE_BYTES)
       const texts = readEpisodes(arrays, spaces, 2, { isReplayed: true, warn: assert.fail }).map(
-        ({ observations, actions, terminated }) => `${observations.join('')} ${actions} ${terminated}`,
+        (episode) => `${observationsOf(episode, spaces.observationSpace.low.length).join('')} ${episode.actions} ${episode.terminated}`,
       )
       assert.deepEqual(texts.sort(), ['112233 3,3 true', '44556677 3,3,3 false', '8899 3 true'], form)
     }
@@ -54,9 +56,10 @@ test('demonstrations from Python', { skip }, async (t) => {
 
   await t.test("rows are the bridge's", async () => {
     const { id } = (await ownEnvironment(join(import.meta.dirname, 'mixed.py')))!
-    const episodes = readEpisodes(decodeNpz(mixed, MAX_FILE_BYTES), spacesOf({ ...learner, environment: { id, options: {} } }), 1)
+    const spaces = spacesOf({ ...learner, environment: { id, options: {} } })
+    const episodes = readEpisodes(decodeNpz(mixed, MAX_FILE_BYTES), spaces, 1)
     assert.deepEqual(
-      episodes.flatMap(({ observations }) => [...observations]),
+      episodes.flatMap((episode) => [...observationsOf(episode, spaces.observationSpace.low.length)]),
       arrayOf('rows'),
     )
     assert.deepEqual([String(episodes[1]!.actions), episodes[1]!.masks!.join('')], ['1,1,1.5,1,1,1.5', '011110111101111'])
@@ -80,7 +83,7 @@ test('demonstrations from Python', { skip }, async (t) => {
         signal: t.signal,
         warn: (code) => warnings.push(code),
       }).forLearner(learner, eventOf('listening').run)
-    assert.equal((await resumed()).demonstrations?.length, 3)
+    assert.equal((await resumed()).demonstrations?.episodes.length, 3)
     await assert.rejects(resumed(join(folder, 'mixed.npz')), { code: 'demonstrations', message: /began with others/ })
     truncateSync(join(folder, 'mixed.npz'), MAX_FILE_BYTES + 1)
     await assert.rejects(resumed(join(folder, 'mixed.npz')), /over the limit/)

@@ -81,6 +81,8 @@ export const STORED_RUNS: readonly StoredRun[] = [
   { release: '4ce20d5a', name: 'pushsum', version: 200, mean: 231.4 },
   { release: '4ce20d5a', name: 'server', version: 200, mean: 349.2 },
   { release: '4ce20d5a', name: 'nesterov', version: 8_108, mean: 500 },
+  // Its replay buffer holds stacked and scaled frames as floats.
+  { release: '9866be1c', name: 'replay', version: 87, mean: 10, env: './tasks/camera.py' },
 ]
 
 /** A folder with what the release stored, which goes with its test. */

@@ -171,10 +171,10 @@ test('a checkpoint of format 1 gets the fields that it lacks and keeps those tha
 
 test('a checkpoint of a later format says what to upgrade, and the one before it is not taken instead', async () => {
   const { storage } = await stored(1, 2)
-  storage.files.set('checkpoints/00000002-abababababababab.safetensors', inFormat('grapevine checkpoint 3', {}))
+  storage.files.set('checkpoints/00000002-abababababababab.safetensors', inFormat('grapevine checkpoint 4', {}))
   await assert.rejects(loadCheckpoint(storage, 'here'), {
     code: 'later_format',
     message:
-      'The checkpoint has the format "grapevine checkpoint 3" of a later Grapevine, so upgrade Grapevine on this machine to open it.',
+      'The checkpoint has the format "grapevine checkpoint 4" of a later Grapevine, so upgrade Grapevine on this machine to open it.',
   })
 })

@@ -27,7 +27,7 @@ import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
 import { decodeCandidate, decodeClaim, encodeCandidate, encodeClaim } from '../../src/wire/search/messages.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
-import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
+import { CONTINUOUS_ROLLOUT, exampleOffer, PACKED_TRANSITIONS, ROLLOUT, TRANSITIONS } from './experience.ts'
 import { beating } from './ledgers.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
 import { examplePeerId } from './peer-ids.ts'
@@ -264,7 +264,7 @@ export const DECODERS: readonly Decoder[] = [
     lengthsAt: [1, 9],
     allowanceBytes: ALLOWANCE_BYTES,
   },
-  ...[TRANSITIONS, BYTE_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT].map((format, i) => ({
+  ...[TRANSITIONS, PACKED_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT].map((format, i) => ({
     name: `experience answer ${i + 1}`,
     decode: (bytes: Uint8Array) => decodeExperienceResponse(bytes, format),
     valid: [exampleOffer(format), encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)],

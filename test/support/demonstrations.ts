@@ -24,14 +24,22 @@ export function recorded(environment: Environment, player: Player, episodes: num
       rows.actions.push(...(typeof action === 'number' ? [action] : action))
       rows.rewards.push(now.reward)
     }
+    const size = now.observation.length
     return {
-      observations: Float32Array.from(rows.observations),
+      observe: (step, into, row) => into.set(rows.observations.slice(step * size, (step + 1) * size), row * size),
       actions: Float32Array.from(rows.actions),
       rewards: Float32Array.from(rows.rewards),
       masks: rows.masks.length === 0 ? null : Uint8Array.from(rows.masks),
       terminated: now.terminated,
     }
   })
+}
+
+/** All observations of an episode, [T + 1, size]. */
+export function observationsOf({ observe, rewards }: Demonstration, size: number): Float32Array {
+  const all = new Float32Array((rewards.length + 1) * size)
+  for (let step = 0; step <= rewards.length; step++) observe(step, all, step)
+  return all
 }
 
 export function finished<T>(work: Generator<undefined, T>): T {

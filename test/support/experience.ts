@@ -3,8 +3,13 @@ import type { ExperienceFormat, RolloutFormat, SharedExperience, TransitionForma
 import { encodeExperienceResponse } from '../../src/wire/experience.ts'
 import { RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 
-export const TRANSITIONS: TransitionFormat = { kind: 'transitions', observationSize: 2, bytes: false, actions: 3 }
-export const BYTE_TRANSITIONS: TransitionFormat = { ...TRANSITIONS, bytes: true }
+export const TRANSITIONS: TransitionFormat = { kind: 'transitions', observationSize: 2, actions: 3 }
+/** Two floats, and a stack of two frames of four values. */
+export const PACKED_TRANSITIONS: TransitionFormat = {
+  ...TRANSITIONS,
+  observationSize: 10,
+  packing: { plainSize: 2, parts: [{ planes: 2, length: 4 }], transitionBytes: 48 },
+}
 export const ROLLOUT: RolloutFormat = { kind: 'rollout', steps: 2, environments: 2, observationSize: 2, actions: 3, actionWidth: 1 }
 export const CONTINUOUS_ROLLOUT: RolloutFormat = { ...ROLLOUT, actions: null, actionWidth: 2 }
 /** Two choices, of 2 and of 3, and a number; with masks. */
@@ -14,13 +19,14 @@ export const MASKED_ROLLOUT: RolloutFormat = { ...ROLLOUT, masked: true }
 
 export function exampleExperience(format: ExperienceFormat): SharedExperience {
   if (format.kind === 'transitions') {
-    const [observations, nextObservations] = format.bytes
-      ? [Float32Array.of(0, 255, 3, 4), Float32Array.of(1, 2, 3, 4)]
-      : [Float32Array.of(0.5, -1, 2, 3), Float32Array.of(1, 1.5, 2, 3)]
+    const none = new Uint8Array(0)
+    // Two frames of bytes, and one of floats.
+    const pools = [Uint8Array.of(0, 1, 2, 255, 4, 5, 6, 7), none, none, none, new Uint8Array(Float32Array.of(0.5, 1, 2, 3).buffer)]
     return {
       kind: 'transitions',
-      observations,
-      nextObservations,
+      ...(format.packing && { parts: [{ references: Int32Array.of(1, 1, 1, 9, 1, 9, 9, 5), pools }] }),
+      observations: Float32Array.of(0.5, -1, 2, 3),
+      nextObservations: Float32Array.of(1, 1.5, 2, 3),
       actions: Int32Array.of(2, 0),
       rewards: Float32Array.of(1, -2.5),
       discounts: Float32Array.of(0.75, 0),

@@ -13,24 +13,25 @@ import {
 } from '../../src/wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../src/wire/limits.ts'
 import {
-  BYTE_TRANSITIONS,
   COMPOSITE_ROLLOUT,
   CONTINUOUS_ROLLOUT,
   exampleExperience,
   exampleOffer,
   MASKED_ROLLOUT,
   MASKED_TRANSITIONS,
+  PACKED_TRANSITIONS,
   ROLLOUT,
   TRANSITIONS,
 } from '../support/experience.ts'
 import { accepts, refusal } from '../support/refusal.ts'
 
 const MASKED = [MASKED_TRANSITIONS, MASKED_ROLLOUT, COMPOSITE_ROLLOUT]
-const FORMATS = [TRANSITIONS, BYTE_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT, ...MASKED]
+const FORMATS = [TRANSITIONS, PACKED_TRANSITIONS, ROLLOUT, CONTINUOUS_ROLLOUT, ...MASKED]
 
 test('what was written is read, and takes the bytes it should', () => {
   // Header 37. Two transitions: 2 x 2 observations, action, reward, discount, error. A rollout: 8 + 4 + 2 numbers of observations, 4 rows.
-  const sizes = [37 + 2 * (16 + 16), 37 + 2 * (4 + 16), 37 + 56 + 4 * 12 + 8, 37 + 56 + 4 * 16 + 8]
+  // Packed frames add five lengths, two frames of bytes, one of floats, and eight references.
+  const sizes = [37 + 2 * (16 + 16), 37 + 2 * (16 + 16) + 5 * 4 + 8 + 16 + 8 * 4, 37 + 56 + 4 * 12 + 8, 37 + 56 + 4 * 16 + 8]
   // Masks of two transitions or four rows: a byte for each of 3 choices, or of 2 + 3.
   sizes.push(sizes[0]! + 2 * 3, sizes[2]! + 4 * 3, 37 + 56 + 4 * 20 + 8 + 4 * 5)
   for (const [i, format] of FORMATS.entries()) {
@@ -134,10 +135,35 @@ test('an empty offer, one in another format, and one that lies about its count a
   const none = exampleOffer(TRANSITIONS).slice(0, 37)
   none.fill(0, 33, 37)
   assert.match(refusal(() => decodeExperienceResponse(none, TRANSITIONS)).message, /brings no transition/)
-  assert.ok(!accepts((bytes) => decodeExperienceResponse(bytes, BYTE_TRANSITIONS), exampleOffer(TRANSITIONS)))
+  assert.ok(!accepts((bytes) => decodeExperienceResponse(bytes, PACKED_TRANSITIONS), exampleOffer(TRANSITIONS)))
   const lying = exampleOffer(TRANSITIONS)
   lying.fill(255, 33, 37)
   assert.match(refusal(() => decodeExperienceResponse(lying, TRANSITIONS)).message, /has 101 bytes where \d+ belong/)
+})
+
+test('packed frames must be whole, finite and present', () => {
+  const frames = 37 + 2 * 32
+  const changes: [at: number, word: number, RegExp][] = [
+    [frames, 0xffff_ffff, /refused/],
+    [frames + 8 + 5 * 4, 0x7fc0_0000, /an observation is NaN/],
+    [frames + 44, 0, /does not bring/],
+    [frames + 44, 17, /does not bring/],
+    [frames + 44, 2, /does not bring/],
+    [frames + 44, 7, /does not bring/],
+    [frames + 44, 0x8000_0001, /does not bring/],
+  ]
+  for (const [at, word, expected] of changes) {
+    const bytes = exampleOffer(PACKED_TRANSITIONS)
+    new DataView(bytes.buffer, bytes.byteOffset).setUint32(at, word, true)
+    assert.match(refusal(() => decodeExperienceResponse(bytes, PACKED_TRANSITIONS)).message, expected)
+  }
+  const { packing } = PACKED_TRANSITIONS
+  const problem = (changed: object) =>
+    refusal(() =>
+      decodeExperienceResponse(exampleOffer(PACKED_TRANSITIONS), { ...PACKED_TRANSITIONS, packing: { ...packing!, ...changed } }),
+    ).message
+  assert.match(problem({ parts: [{ planes: 2, length: 12 }] }), /a part of a frame/)
+  assert.match(problem({ transitionBytes: 200_000 }), /brings 2 transitions/)
 })
 
 test('no answer is over the limit', () => {
@@ -145,7 +171,7 @@ test('no answer is over the limit', () => {
   const most = mostTransitions(format)
   assert.equal(most, Math.floor((262_144 - 37) / (2 * 1_600 + 16)))
   assert.ok(experienceBytes(format, most) <= MAX_EXPERIENCE_BYTES && experienceBytes(format, most + 1) > MAX_EXPERIENCE_BYTES)
-  const one = { observationSize: 40_000, kind: 'transitions', bytes: false, actions: 3 } as const
+  const one = { observationSize: 40_000, kind: 'transitions', actions: 3 } as const
   const observations = new Float32Array(40_000)
   const values = { rewards: new Float32Array(1), discounts: new Float32Array(1), tdErrors: new Float32Array(1), actions: new Int32Array(1) }
   const experience = { kind: 'transitions', observations, nextObservations: observations, ...values } as const

@@ -28,7 +28,7 @@ const ADAM = { learningRate: 1e-3, finalLearningRate: 1e-3, optimiserDecay: 0.99
 
 const SAC = {
   ...{ ...ADAM, maxGradientNorm: null, environments: 1, rolloutLength: 1, updatesPerStep: 1, actorPeriod: 1 },
-  ...{ replayCapacity: 10_000, byteObservations: false, gamma: 0.99, targetShare: 0.005, targetEntropy: null },
+  ...{ replayCapacity: 10_000, gamma: 0.99, targetShare: 0.005, targetEntropy: null },
 }
 
 const PLAIN_CRITICS = { batchNorm: false, logTemperature: 0 }

@@ -35,6 +35,8 @@ export interface Findings {
   readonly outside: Outside | null
   /** One entry per observation part; null for a one-dimensional part. */
   readonly contents?: readonly (Contents | null)[]
+  /** For each part of the observation, the bytes that one of its values needs, or null for a small part. */
+  readonly valueBytes?: readonly (number | null)[]
   /** The observation parts with a signal that a network would hardly notice without a normaliser. Absent if there are none. */
   readonly narrow?: readonly NarrowPart[]
   /** The lowest and the highest value that each input of the vector parts had, by its index in the flat observation. */
@@ -207,11 +209,11 @@ export function aloneOf(
   play: Pick<Alone, 'tookMs' | 'hadFaults'> & Pick<Player, 'chance'>,
   depth: Depth,
 ): Alone {
-  const { outside, contents, stepMs, endsSoon, actions, digests, rows, usualSteps } = recording
+  const { outside, contents, valueBytes, stepMs, endsSoon, actions, digests, rows, usualSteps } = recording
   const narrow = narrowParts(recording.levels)
   const ranges = recording.levels.inputs.map(({ input, low, high }) => [input, low, high] as const)
   return {
-    findings: { outside, contents, stepMs, ranges, ...(narrow.length > 0 && { narrow }), ...(endsSoon && { endsSoon }) },
+    findings: { outside, contents, valueBytes, stepMs, ranges, ...(narrow.length > 0 && { narrow }), ...(endsSoon && { endsSoon }) },
     recording: { actions, digests, rows, usualSteps },
     tookMs: play.tookMs,
     hadFaults: play.hadFaults,

@@ -14,6 +14,7 @@ import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { type Levels, LevelWatch } from './levels.ts'
 import { isUndecided } from './narrow.ts'
+import { ValueBytesWatch } from './value-bytes.ts'
 
 type Actions = Int32Array | Float32Array
 
@@ -36,6 +37,7 @@ export interface Recording {
   /** One digest for the result of the reset, and one for each step. */
   readonly digests: readonly number[]
   readonly contents: readonly (Contents | null)[]
+  readonly valueBytes: readonly (number | null)[]
   readonly outside: Outside | null
   readonly levels: Levels
   /** The median duration of a vector step divided by the number of rows, in milliseconds. */
@@ -82,6 +84,7 @@ export function record(
   const digests: number[] = []
   const bounds = new BoundsWatch(vector)
   const watch = new ContentsWatch(space)
+  const types = new ValueBytesWatch(space)
   const inputs = new LevelWatch(vector)
   const choose = (chosen: Actions) => {
     if (repeats) chosen.set(repeats.actions[actions.length]!)
@@ -97,7 +100,9 @@ export function record(
       inputs.hearReset(out.observations)
     } else inputs.hearStep(out)
     bounds.hear(out)
-    if (!repeats) watch.hear(out)
+    if (repeats) return
+    watch.hear(out)
+    types.hear(out.observations)
   }
   const hear = (out: VectorBuffers) => {
     if (actions.length === usualSteps) examine(out)
@@ -148,7 +153,7 @@ export function record(
   }
   const isUsual = !watch.wantsMore && !lacksEpisodes() && (steps === usual || actions.length < Math.min(steps, usual))
   const stepMs = sample.stepMs / vector.count
-  const seen = { contents: repeats ? [] : watch.contents, outside: bounds.outside, levels: inputs.levels }
+  const seen = { contents: repeats ? [] : watch.contents, valueBytes: types.valueBytes, outside: bounds.outside, levels: inputs.levels }
   return { ...seen, sample, actions, rows, digests, stepMs, usualSteps, endsSoon, isUsual }
 }
 

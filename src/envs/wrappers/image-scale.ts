@@ -23,13 +23,15 @@ export function scaleImage({ from, size, centres, spreads, fills }: ImageScale, 
   const [channels, end] = [centres.length, row + from + size]
   for (let channel = 0; channel < channels; channel++) {
     const [centre, factor, fill] = [centres[channel]!, 1 / spreads[channel]!, fills[channel]!]
-    for (let i = row + from + channel; i < end; i += channels) {
-      const raw = values[i]!
-      const magnitude = Math.abs(raw)
-      const scaled = ((magnitude > HOLE && magnitude <= NUMBER_MAX ? raw : fill) - centre) * factor
-      values[i] = Math.abs(scaled) <= LINEAR_UP_TO ? scaled : compressed(scaled)
-    }
+    for (let i = row + from + channel; i < end; i += channels) values[i] = scaledPixel(values[i]!, centre, factor, fill)
   }
+}
+
+/** `factor` is 1 / spread. The result rises with `raw`, except where `fill` replaces it. */
+export function scaledPixel(raw: number, centre: number, factor: number, fill: number): number {
+  const magnitude = Math.abs(raw)
+  const scaled = ((magnitude > HOLE && magnitude <= NUMBER_MAX ? raw : fill) - centre) * factor
+  return Math.abs(scaled) <= LINEAR_UP_TO ? scaled : compressed(scaled)
 }
 
 function compressed(scaled: number): number {

@@ -48,7 +48,7 @@ export function imageOf(inner: BoxSpace, { centre = 0, spread = 1, fill = 0, ...
     for (let i = 0; i < size; i++) bounds[from + i] = (bounds[from + i]! - scale.centres[i % channels]!) / scale.spreads[i % channels]!
   const { name = 'observation', isCriticOnly } = inner.parts?.[part] ?? {}
   const shape = [height, width, channels]
-  const scaling = { offsets: scale.centres, factors: scale.spreads.map((each) => 1 / each) }
+  const scaling = { offsets: scale.centres, factors: scale.spreads.map((each) => 1 / each), fills: scale.fills }
   const image = { name, kind: 'picture', shape, scaling, ownFrames: frames, ...(isCriticOnly && { isCriticOnly }) } as const
   const parts = inner.parts?.with(part, image) ?? [image]
   return { space: { ...inner, shape: parts.length === 1 ? shape : inner.shape, low, high, parts }, planes: turned, scale }

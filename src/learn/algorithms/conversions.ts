@@ -82,7 +82,11 @@ export function offPolicyConversions(trainFreq: number): Conversions {
       about: 'it takes a whole number above 0, for updatesPerStep = gradient_steps / (train_freq * n_envs), or -1 for one update per step',
       convert: (value, given) => (value === -1 || (Number.isInteger(value) && Number(value) > 0) ? ratio(given) : null),
     },
-    { names: ['optimize_memory_usage'], about: 'the replay buffer has one layout, so only False is accepted', convert: only(false) },
+    {
+      names: ['optimize_memory_usage', 'byteObservations', 'byte_observations'],
+      about: 'True and False have no effect, because the replay buffer always stores each frame once, in its own type',
+      convert: (value) => (typeof value === 'boolean' ? {} : null),
+    },
     { names: ['action_noise', 'noise_type', 'noise_std'], about: 'no noise is added to actions', convert: only(null) },
   ]
 }

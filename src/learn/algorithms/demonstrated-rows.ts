@@ -6,11 +6,13 @@
  * those take longer. Demonstrations without rewards give no TD targets, so only SAC's actor learns from them, not its critics. [After DQfD,
  * arXiv 1704.03732, and TD3+BC, arXiv 2106.06860]
  */
+
 import type { Scaling } from '../../envs/wrappers/layer.ts'
-import type { Demonstration } from '../../ports/demonstrations.ts'
+import type { ReplayedDemonstrations } from '../../ports/demonstrations.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Random } from '../../ports/random.ts'
 import { tanh } from '../../util/maths.ts'
+import { FrameStore } from '../frames/store.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { NStepTransitions } from '../replay/n-step.ts'
@@ -62,7 +64,7 @@ export class DemonstratedRows {
   }
 
   private constructor(
-    episodes: readonly Demonstration[],
+    { episodes, space, observations }: ReplayedDemonstrations,
     batch: ReplayBatch<Actions>,
     first: number,
     options: Options & { horizonSteps: number },
@@ -75,15 +77,22 @@ export class DemonstratedRows {
     this.#fadingSteps = IMITATED_SHARE * options.horizonSteps
     this.#fadingUpdates = options.imitationUpdates ?? 0
     const replay = new PrioritisedReplay({
-      ...{ bytes: false, alpha: 0, maskSize, observationSize: batch.observations.length / length },
+      ...{ alpha: 0, maskSize, space },
       capacity: episodes.reduce((sum, { rewards }) => sum + rewards.length + 1, 0),
       actionWidth: batch.actions instanceof Int32Array ? 0 : batch.actions.length / length,
     })
     this.#replay = replay
+    const [shown, row] = [new FrameStore(space, replay.capacity), new Float32Array(batch.observations.length / length)]
+    shown.unpack(observations)
+    const push = (number: number, masks: Uint8Array | null, step: number): number => {
+      shown.read(number, row, 0)
+      return replay.push(row, 0, masks?.subarray(step * maskSize) ?? null, replay.pushed - 1)
+    }
+    let begins = 0
     const transitions = new NStepTransitions(1, options.nStep, options.gamma, replay)
-    for (const { observations, actions, rewards, masks, terminated } of episodes) {
+    for (const { actions, rewards, masks, terminated } of episodes) {
       for (const [step, reward] of rewards.entries()) {
-        const slot = replay.push(observations, step, masks)
+        const slot = push(begins + step, masks, step)
         if (masks !== null) this.#masks[slot] = masks.subarray(step * maskSize, (step + 1) * maskSize)
         replay.act(slot, actions, step)
         transitions.follow(0, slot, 0)
@@ -92,7 +101,8 @@ export class DemonstratedRows {
         transitions.reward(0, reward)
       }
       if (terminated) transitions.terminate(0)
-      else transitions.truncate(0, replay.push(observations, rewards.length, masks), 0)
+      else transitions.truncate(0, push(begins + rewards.length, masks, rewards.length), 0)
+      begins += rewards.length + 1
     }
   }
 

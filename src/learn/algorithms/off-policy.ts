@@ -4,7 +4,6 @@
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
-import type { TransitionFormat } from '../../ports/experience.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import type { Episodes } from '../collect/episodes.ts'
@@ -18,7 +17,7 @@ import { type GoalSource, goalSource } from '../replay/goal-source.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { ReplayFeed, type ReplayFeedOptions } from '../replay/replay-feed.ts'
 import { replaySharing } from '../sharing/shared-replay.ts'
-import { shapeOf } from '../sharing/transitions.ts'
+import { type PlainFormat, shapeOf } from '../sharing/transitions.ts'
 import { randomField, type StateFields } from '../state.ts'
 import type { Algorithm, AlgorithmContext } from './algorithm.ts'
 import { DemonstratedRows } from './demonstrated-rows.ts'
@@ -29,7 +28,7 @@ interface Parts extends Omit<ReplayFeedOptions, 'replay'> {
   readonly environment: TrainingVector
   readonly network: EngineNetwork
   readonly source: ExperienceSource
-  readonly format: TransitionFormat
+  readonly format: PlainFormat
   readonly batch: ReplayBatch<Actions>
   /** Exponent of the priorities; 0 for uniform replay. */
   readonly alpha: number
@@ -81,14 +80,16 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     this.#overlap = overlap
     this.#goals = goalSource(settings, parts.environment, { rows, nStep, gamma })
     const capacity = requireCapacity(settings.algorithm.id, own.replayCapacity, rows, nStep)
-    this.#replay = new PrioritisedReplay({ ...shapeOf(format), capacity, alpha, hindsight: this.#goals })
+    const [space, { observationBytes }] = [parts.environment.observationSpace, settings.algorithm]
+    this.#replay = new PrioritisedReplay({ ...shapeOf(format, space), observationBytes, capacity, alpha, hindsight: this.#goals })
     this.#feed = new ReplayFeed({ ...parts, replay: this.#replay })
     this.#values = parts.environment.values
     this.#centred = own.centreValues ? CentredValues.of(network, parts.biases) : null
     this.demonstrated = DemonstratedRows.of(settings, batch, { ...own, nStep, gamma, countsSteps: units?.countsSteps === true })
     this.#replayed = this.demonstrated?.rest ?? batch
     const share = settings.experienceShare ?? 0
-    this.sharing = replaySharing({ share, format, alpha, own: this.#replay, batch: this.#replayed, open: unfinished(rows, nStep) })
+    const stored = { format, space, observationBytes, nStep }
+    this.sharing = replaySharing({ share, ...stored, alpha, own: this.#replay, batch: this.#replayed, open: unfinished(rows, nStep) })
   }
 
   abstract iterate(steps: number, rateFactor: number): Iteration

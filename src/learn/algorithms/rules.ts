@@ -208,7 +208,6 @@ export const OFF_POLICY = {
     cleanRl: 'buffer_size',
     about: 'size of the replay buffer',
   },
-  byteObservations: { kind: 'boolean', initial: false, about: 'store observations, whole numbers up to 255, as bytes' },
   hindsight: {
     kind: 'boolean',
     initial: false,

@@ -2,11 +2,14 @@
  * Minibatches of demonstrated steps. Steps are drawn uniformly or, for a recurrent network, as sequences that continue from one minibatch
  * to the next.
  */
+
 import type { Memory } from '../../engines/engine.ts'
 import { allocateActions } from '../../envs/buffers.ts'
 import type { Space } from '../../envs/types.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import type { SeededRandom } from '../../util/random.ts'
+import { product } from '../../util/shapes.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { stepsOf } from './items.ts'
 
@@ -26,13 +29,11 @@ export class Batches {
   readonly #owners: Int32Array
   readonly #cursors: { readonly episode: Demonstration; step: number }[] = []
 
-  /** `units` is the size of the recurrent layer, if there is one. */
-  constructor(episodes: readonly Demonstration[], space: Space, units: number | undefined, random: SeededRandom) {
-    const { observations, masks, rewards } = episodes[0]!
-    const lengthOf = (values: ArrayLike<number>) => (BATCH_ROWS * values.length) / (rewards.length + 1)
-    this.observations = new Float32Array(lengthOf(observations))
+  constructor(episodes: readonly Demonstration[], space: Space, { input, memory: units }: NetworkSpec, random: SeededRandom) {
+    const { masks, rewards } = episodes[0]!
+    this.observations = new Float32Array(BATCH_ROWS * product(input))
     this.actions = allocateActions(space, BATCH_ROWS)
-    this.masks = masks && new Uint8Array(lengthOf(masks))
+    this.masks = masks && new Uint8Array((BATCH_ROWS * masks.length) / (rewards.length + 1))
     this.#random = random
     this.#episodes = episodes
     this.#owners = new Int32Array(stepsOf(episodes))
@@ -50,7 +51,7 @@ export class Batches {
     for (let row = 0; row < BATCH_ROWS; row++) {
       const { episode, step } = memory === null ? this.#any() : this.#following(row % SEQUENCES)
       if (memory !== null) memory.begins![row] = Number(step === 0)
-      copyRow(episode.observations, step, this.observations, row)
+      episode.observe(step, this.observations, row)
       copyRow(episode.actions, step, this.actions, row)
       if (this.masks !== null) copyRow(episode.masks!, step, this.masks, row)
     }

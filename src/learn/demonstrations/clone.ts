@@ -52,7 +52,7 @@ export function* clonePolicy(cloning: Cloning): Generator<undefined, Replica> {
   try {
     const fit = new Fit(network, cloning)
     const extended = (some: readonly Demonstration[], items: Items | null) =>
-      items === null ? some : shuffledCopies(some, items, seededRandom(settings.weightsSeed, 'items'))
+      items === null ? some : shuffledCopies(some, spaces.observationSpace.low.length, items, seededRandom(settings.weightsSeed, 'items'))
     const { held = [], rest = [] } = Object.groupBy(episodes, (_, i) => ((i + 1) % HELD_OUT_EVERY === 0 ? 'held' : 'rest'))
     let best = { loss: Infinity, updates: LAST.untried, items: null as Items | null }
     for (const items of held.length === 0 ? [] : [null, ...itemGuesses(spaces, episodes)]) {
@@ -126,7 +126,7 @@ class Fit {
   }
 
   #batches(episodes: readonly Demonstration[]): Batches {
-    return new Batches(episodes, this.#space, this.#network.spec.memory, seededRandom(this.#seed, 'cloning'))
+    return new Batches(episodes, this.#space, this.#network.spec, seededRandom(this.#seed, 'cloning'))
   }
 
   #forward(batches: Batches): number {

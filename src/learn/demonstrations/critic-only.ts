@@ -35,15 +35,17 @@ export function withStandIns(
   const spans = spansOf(space)
   for (const { from, size, rows } of spans) if (rows?.isSequence) for (const end of ends) end.fill(0, from, from + size)
   const seen = spans.filter((_, i) => !parts.some(({ part }) => part === i))
-  return episodes.map((episode) => {
-    const observations = new Float32Array((episode.rewards.length + 1) * width)
-    for (let row = 0, at = 0; row <= episode.rewards.length; row++) {
-      observations.set(ends[row % 2]!, row * width)
+  const narrow = new Float32Array(seen.reduce((sum, { size }) => sum + size, 0))
+  return episodes.map((episode) => ({
+    ...episode,
+    observe(step, into, row) {
+      episode.observe(step, narrow, 0)
+      into.set(ends[step % 2]!, row * width)
+      let at = 0
       for (const { from, size } of seen) {
-        observations.set(episode.observations.subarray(at, at + size), row * width + from)
+        into.set(narrow.subarray(at, at + size), row * width + from)
         at += size
       }
-    }
-    return { ...episode, observations }
-  })
+    },
+  }))
 }

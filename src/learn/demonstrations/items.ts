@@ -37,18 +37,21 @@ export function itemGuesses({ observationSpace, actionSpace }: Spaces, episodes:
   return tables.length === 0 ? [] : String(rows) === String(columns) ? [rows] : [rows, columns]
 }
 
-/** Copies of the episodes, each with its items in a random order. */
-export function shuffledCopies(episodes: readonly Demonstration[], items: Items, random: SeededRandom): Demonstration[] {
-  const size = episodes[0]!.observations.length / (episodes[0]!.rewards.length + 1)
+/** Copies of the episodes, each with its items in a random order. `size` is the number of values in an observation. */
+export function shuffledCopies(episodes: readonly Demonstration[], size: number, items: Items, random: SeededRandom): Demonstration[] {
+  const original = new Float32Array(size)
   const n = items.length
   const shuffled = (episode: Demonstration): Demonstration => {
     const order: number[] = []
     for (let item = 0; item < n; item++) order.splice(random.below(item + 1), 0, item)
-    const source = Array.from({ length: size }, (_, i) => i)
+    const source = Int32Array.from({ length: size }, (_, i) => i)
     for (const [place, item] of order.entries()) for (const [k, i] of items[place]!.entries()) source[i] = items[item]![k]!
     return {
       ...episode,
-      observations: episode.observations.map((_, i, all) => all[i - (i % size) + source[i % size]!]!),
+      observe(step, into, row) {
+        episode.observe(step, original, 0)
+        for (let i = 0; i < size; i++) into[row * size + i] = original[source[i]!]!
+      },
       actions: episode.actions.map((action) => order.indexOf(action)),
       masks: episode.masks?.map((_, i, all) => all[i - (i % n) + order[i % n]!]!) ?? null,
     }

@@ -4,9 +4,7 @@
  */
 export const MAX_FILE_BYTES = 512 * 1_048_576
 
-/**
- * The largest size of all demonstrated observations as float32, with stacked frames: 9,500 Atari steps, or 2 million steps of 128 values.
- */
+/** The most memory of all demonstrated observations, with each frame once: 150,000 Atari steps, or 2 million steps of 128 floats. */
 export const MAX_INPUT_BYTES = 1_024 * 1_048_576
 
 /**

@@ -21,6 +21,7 @@ import { MAX_EPISODES, MAX_INPUT_BYTES } from './limits.ts'
 import { FileArrays } from './named-arrays.ts'
 import { badStep, type Span, type SpanOptions, spansOf } from './spans.ts'
 import { unstack } from './stacked.ts'
+import { StoredEpisodes } from './stored.ts'
 
 /** The spaces of an environment without its wrappers. */
 export interface Spaces {
@@ -50,8 +51,8 @@ export interface ReadOptions {
 /** Writes the values of one step of an episode, or of its final state, into a row. */
 type Writer = (span: Span, step: number, row: Float32Array | Float64Array) => void
 
-/** `inputSize` is the number of floats in the network's input. */
-export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: number, options: ReadOptions = {}): Demonstration[] {
+/** `observationBytes` is the memory of one stored observation behind the run's wrappers. */
+export function readEpisodes(file: NamedArrays, spaces: Spaces, observationBytes: number, options: ReadOptions = {}): Demonstration[] {
   const { observationSpace, actionSpace, masked, stored, timeLimit = null } = spaces
   const { warn = () => undefined, isReplayed = false, maxEpisodes = MAX_EPISODES } = options
   if (file.size === 0) throw noEpisode()
@@ -64,16 +65,15 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
     warn(
       `${unread.join(', ')} ${unread.length > 1 ? 'are' : 'is'} not read; rename an array that ends episodes to "terminations" or "truncations"`,
     )
-  const bytes = (table.steps + table.spans.length) * inputSize * Float32Array.BYTES_PER_ELEMENT
+  const bytes = (table.steps + table.spans.length) * observationBytes
   if (bytes > MAX_INPUT_BYTES)
-    throw new Error(
-      `the observations take ${byteSize(bytes)} as float32, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`,
-    )
+    throw new Error(`the observations take ${byteSize(bytes)}, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`)
   const observe = lessOffsets(table.writer('observations', seen, 'state', holeTest(spaces.observationSpace)), spaces)
   const act = table.writer('actions', acted, 'step')
   const reward = arrays.has('rewards') ? table.writer('rewards', [{ path: '', shape: [] }], 'step') : null
   const maskName = masked ? MASKS.find((name) => arrays.has(name)) : undefined
   const mask = maskName === undefined ? null : table.writer(maskName, [{ path: '', shape: [choicesOf(actionSpace)] }], 'state')
+  const frames = new StoredEpisodes(observationSpace, table.steps + table.spans.length)
   const episodes = table.spans.map((span) => {
     const rows = (write: Writer, count: number, width: number) => {
       const values = new Float32Array(count * width)
@@ -81,7 +81,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
       return values
     }
     const episode = {
-      observations: rows(observe, span.steps + 1, sizeOf(observationSpace)),
+      observe: frames.add(span.steps, (step, row) => observe(span, step, row)),
       actions: rows(act, span.steps, sizeOf(actionSpace)),
       rewards: reward === null ? new Float32Array(span.steps) : rows(reward, span.steps, 1),
       masks: mask && Uint8Array.from(rows(mask, span.steps + 1, choicesOf(actionSpace)), (flag) => Number(flag !== 0)),

@@ -2,40 +2,46 @@
  * Turns the values of a plane into the integers that the environment gave, and back. A value is `table[code]`, and a plane takes a coding
  * only if the table reproduces every one of its values bit for bit.
  */
+import { scaledPixel } from '../../envs/wrappers/image-scale.ts'
+import type { Coding } from '../../util/codings.ts'
 import type { Codes } from './pool.ts'
 
-/** A code stands for the raw value `(code + lowest) / divisor`. */
-export interface Coding {
-  readonly name: string
-  readonly bytes: 1 | 2 | 4
-  readonly lowest: number
-  readonly divisor: number
-}
-
-/** The codings in the order in which they are tried. Checkpoints and messages hold their indices. The last keeps any float as it is. */
-export const CODINGS: readonly Coding[] = [
-  { name: 'uint8', bytes: 1, lowest: 0, divisor: 1 },
-  { name: 'int8', bytes: 1, lowest: -128, divisor: 1 },
-  // Environments often divide their bytes by 255 themselves.
-  { name: 'unit8', bytes: 1, lowest: 0, divisor: 255 },
-  { name: 'uint16', bytes: 2, lowest: 0, divisor: 1 },
-  { name: 'float32', bytes: 4, lowest: 0, divisor: 1 },
-]
-
-export const FLOATS = CODINGS.length - 1
-
-/** The scaled value of every code, as floats and as their bits. `value * slope + intercept` is the code, up to rounding. */
+/** The scaled value of every code, as floats and as their bits. `value * slope + intercept` is the code, where the scaling is linear. */
 export interface Table {
   readonly values: Float32Array
   readonly bits: Int32Array
   readonly slope: number
   readonly intercept: number
+  /** The code of the raw value 0, which may stand for a hole. */
+  readonly zero: number
 }
 
-export function tableOf({ bytes, lowest, divisor }: Coding, offset: number, factor: number): Table {
+/** `fill` is undefined for a scaling that is linear throughout. */
+export function tableOf({ bytes, lowest, divisor }: Coding, offset: number, factor: number, fill: number | undefined): Table {
   const values = new Float32Array(1 << (8 * bytes))
-  for (let code = 0; code < values.length; code++) values[code] = (Math.fround((code + lowest) / divisor) - offset) * factor
-  return { values, bits: new Int32Array(values.buffer), slope: divisor / factor, intercept: offset * divisor - lowest }
+  for (let code = 0; code < values.length; code++) {
+    const raw = Math.fround((code + lowest) / divisor)
+    values[code] = fill === undefined ? (raw - offset) * factor : scaledPixel(raw, offset, factor, fill)
+  }
+  return {
+    values,
+    bits: new Int32Array(values.buffer),
+    slope: divisor / factor,
+    intercept: offset * divisor - lowest,
+    zero: Math.abs(lowest),
+  }
+}
+
+/** The only code that can stand for a value outside the linear range of a scaling: that of a hole, or the one that bisection finds. */
+function search({ values, zero }: Table, value: number): number {
+  if (values[zero] === value) return zero
+  let [low, high] = [0, values.length - 1]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (values[middle === zero ? middle + 1 : middle]! < value) low = middle + 1
+    else high = middle
+  }
+  return low === zero ? low + 1 : low
 }
 
 /** A plane within flat rows: `length` values from index `from` on, `stride` apart. `bits` is the same memory as `values`. */
@@ -52,8 +58,11 @@ export function encode({ values, bits, from, stride, length }: Strided, table: T
   const { bits: known, slope, intercept } = table
   const [mask, half] = [known.length - 1, intercept + 0.5]
   for (let i = at, k = from, end = at + length; i < end; i++, k += stride) {
-    const code = (values[k]! * slope + half) & mask
-    if (known[code] !== bits[k]) return false
+    let code = (values[k]! * slope + half) & mask
+    if (known[code] !== bits[k]) {
+      code = search(table, values[k]!)
+      if (known[code] !== bits[k]) return false
+    }
     codes[i] = code
   }
   return true
@@ -68,6 +77,13 @@ export function matches({ bits, from, stride, length }: Strided, table: Table | 
   const known = table.bits
   for (let i = at, k = from, end = at + length; i < end; i++, k += stride) if (known[codes[i]!] !== bits[k]) return false
   return true
+}
+
+/** A hash of the plane's values [FNV-1a, on words and with their high bits folded back]. */
+export function hashOf({ bits, from, stride, length }: Strided): number {
+  let hash = 0
+  for (let k = from, end = from + length * stride; k < end; k += stride) hash = Math.imul(hash ^ (hash >>> 15) ^ bits[k]!, 0x01000193)
+  return Math.imul(hash ^ (hash >>> 15), 0x9e3779b1)
 }
 
 /** Writes the values of `length` codes from index `at` on to `into`, from index `to` on and `stride` apart. */

@@ -2,13 +2,8 @@
  * How a `FrameStore` divides an observation, and how much memory it takes. A plane is the unit that is stored once: one channel of one
  * frame of an image, or one frame of a long vector. Short vectors are stored as they are.
  */
-import type { ImageScaling, ObservationPart } from '../../envs/types.ts'
-
-/** What a store needs of a wrapped observation space. A `BoxSpace` has these fields. */
-export interface StoredSpace {
-  readonly shape: readonly number[]
-  readonly parts?: readonly Pick<ObservationPart, 'kind' | 'shape' | 'scaling' | 'frames' | 'isGrid'>[]
-}
+import type { StoredPart, StoredSpace } from '../../ports/frames.ts'
+import { planeBytes } from '../../util/codings.ts'
 
 /** `size` values of a flat row, from index `from` on. */
 export interface Run {
@@ -18,14 +13,18 @@ export interface Run {
 
 /** A part that consists of `planes` planes of `length` values each. */
 export interface PlanarPart extends Run {
+  /** The part's place among the parts of the space. */
+  readonly index: number
   readonly planes: number
   readonly length: number
   /** The planes of one frame. A step of the environment adds this many. */
   readonly depth: number
+  /** The observations that the wrapper frameStack has stacked. Each may hold several frames that the environment has stacked. */
+  readonly frames: number
   /** True if the planes are interleaved channels. Otherwise they lie one after the other. */
   readonly isImage: boolean
   readonly isGrid: boolean
-  readonly scaling: ImageScaling | undefined
+  readonly scaling: StoredPart['scaling']
 }
 
 export interface StoreLayout {
@@ -49,24 +48,19 @@ export function storeLayout({ shape, parts = [{ kind: 'vector', shape }] }: Stor
   const plain: Run[] = []
   const planar: PlanarPart[] = []
   let from = 0
-  for (const { kind, shape, scaling, frames = 1, isGrid = false } of parts) {
+  for (const [index, { kind, shape, scaling, frames = 1, ownFrames = 1, isGrid = false }] of parts.entries()) {
     const size = shape.reduce((product, length) => product * length, 1)
     const isImage = kind === 'picture'
     const planes = isImage ? shape.at(-1)! : frames
     const length = size / planes
     const last = plain.at(-1)
     if (length >= (isImage ? LEAST_IMAGE_PLANE : LEAST_VECTOR_PLANE))
-      planar.push({ from, size, planes, length, depth: planes / frames, isImage, isGrid, scaling })
+      planar.push({ index, from, size, planes, length, depth: planes / frames / ownFrames, frames, isImage, isGrid, scaling })
     else if (last !== undefined && last.from + last.size === from) plain[plain.length - 1] = { from: last.from, size: last.size + size }
     else plain.push({ from, size })
     from += size
   }
   return { width: from, plain, planar }
-}
-
-/** The bytes of a plane's values. Planes begin on whole words, so that they can be read four bytes at a time. */
-export function planeBytes(length: number, valueBytes: number): number {
-  return Math.ceil((length * valueBytes) / WORD_BYTES) * WORD_BYTES
 }
 
 /**

@@ -3,30 +3,39 @@
  * predecessor, or with an earlier plane of the same slot, only if a comparison finds all its values equal. So a wrong predecessor costs
  * memory and never a value, and frames that the environment stacks are found just like those of the wrapper frameStack.
  */
+import { CODINGS, codingOf, FLOATS, numberOf, referenceTo } from '../../util/codings.ts'
 import { allocateShared } from '../../util/memory.ts'
 import { misfit, type StateFields, usedField } from '../state.ts'
-import { type BytePlane, CODINGS, decode, decodeFour, encode, FLOATS, matches, type Strided, type Table, tableOf } from './codes.ts'
+import { type BytePlane, decode, decodeFour, encode, hashOf, matches, type Strided, type Table, tableOf } from './codes.ts'
 import type { PlanarPart } from './layout.ts'
 import { PlanePool } from './pool.ts'
 
-/** A reference is a plane's number in its pool, followed by this many bits that hold 1 + the index of its coding. 0 refers to nothing. */
-const CODING_BITS = 3
+/** As a predecessor: look for equal planes among all that were written with this predecessor, by their hashes. */
+export const ANYWHERE = -2
+
+/** The entries of the hash table for each plane of a full store. A collision costs at most one plane that is kept twice. */
+const ENTRIES_PER_PLANE = 8
+
+/** Shorter vectors are spared the table of two-byte codes, which takes 256 KiB. */
+const LEAST_WIDE_VECTOR = 1_024
 
 /** The numbers of channels that a frame may have if the environment stacks frames itself. */
 const FRAME_DEPTHS = [1, 2, 3, 4]
 
-const UNSCALED = { offsets: [0], factors: [1] }
-
-const codingOf = (reference: number): number => (reference & ((1 << CODING_BITS) - 1)) - 1
+/** The offset, factor and fill of a plane's channel. */
+function scaleOf({ scaling }: PlanarPart, plane: number): [offset: number, factor: number, fill: number | undefined] {
+  const of = (list: readonly number[] = []) => list[plane % list.length]
+  return [of(scaling?.offsets) ?? 0, of(scaling?.factors) ?? 1, of(scaling?.fills)]
+}
 
 export class PlaneSlots {
   readonly part: PlanarPart
-  /** [slots, planes] */
+  /** [slots, planes]. 0 in a slot that was never written. */
   readonly #references: Int32Array
   /** One pool for each coding. */
   readonly #pools: readonly PlanePool[]
-  /** The tables by coding and by channel of the scaling. Each is made when it is first needed. */
-  readonly #tables: readonly (Table | undefined)[][] = CODINGS.map(() => [])
+  /** The tables by plane and coding. Planes with the same scale share one list, and each table is made when it is first needed. */
+  readonly #tables: readonly (Table | undefined)[][]
   /** The numbers of planes by which a step may shift the stack, the most recently confirmed first. */
   readonly #shifts: number[]
   /** The references of the slot that is being written. */
@@ -37,15 +46,24 @@ export class PlaneSlots {
   readonly #four: readonly BytePlane[]
   /** The distance between the first values of two neighbouring planes in a row. */
   readonly #pitch: number
+  /** References by their planes' hashes. Null until a row is written with ANYWHERE. */
+  #hashed: Int32Array | null = null
 
   constructor(part: PlanarPart, slots: number) {
-    const { planes, length, depth, isImage, isGrid } = part
+    const { planes, length, depth, frames, isImage, isGrid } = part
     const [values, bits] = [new Float32Array(0), new Int32Array(0)]
     this.part = part
     this.#references = new Int32Array(allocateShared(slots * planes * Int32Array.BYTES_PER_ELEMENT))
     this.#pools = CODINGS.map(({ bytes }) => new PlanePool(length, bytes, slots * depth))
-    const inner = isGrid ? [] : FRAME_DEPTHS.filter((channels) => channels < depth && depth % channels === 0)
-    this.#shifts = depth < planes ? [depth, ...inner] : inner
+    const given = planes / frames
+    const inner = isGrid || !isImage ? [] : FRAME_DEPTHS.filter((channels) => channels < depth && depth % channels === 0)
+    this.#shifts = [...new Set([given, depth, ...inner])].filter((shift) => shift < planes)
+    const byScale = new Map<string, Table[]>()
+    this.#tables = Array.from({ length: planes }, (_, plane) => {
+      const scale = String(scaleOf(part, plane))
+      if (!byScale.has(scale)) byScale.set(scale, [])
+      return byScale.get(scale)!
+    })
     this.#written = new Int32Array(planes)
     this.#source = { values, bits, from: 0, stride: isImage ? planes : 1, length }
     this.#encoded = [new Uint8Array(length), new Uint16Array(length)]
@@ -66,13 +84,13 @@ export class PlaneSlots {
     source.bits = bits
     for (let plane = 0; plane < planes; plane++) {
       source.from = start + from + plane * this.#pitch
-      const reference = this.#find(plane, previous) || this.#add(plane)
-      this.#pools[codingOf(reference)]!.retain(reference >> CODING_BITS)
+      const reference = previous === ANYWHERE ? this.#findOrAdd(plane) : this.#find(plane, previous) || this.#add(plane)
+      this.#pools[codingOf(reference)]!.retain(numberOf(reference))
       written[plane] = reference
     }
     for (let plane = 0, at = slot * planes; plane < planes; plane++, at++) {
       const old = references[at]!
-      if (old !== 0) this.#pools[codingOf(old)]!.release(old >> CODING_BITS)
+      if (old !== 0) this.#pools[codingOf(old)]!.release(numberOf(old))
       references[at] = written[plane]!
     }
   }
@@ -100,8 +118,8 @@ export class PlaneSlots {
     for (const reference of references.subarray(0, filled * this.part.planes)) {
       if (reference === 0) continue
       const pool = this.#pools[codingOf(reference)]
-      if (!pool?.has(reference >> CODING_BITS)) throw misfit('references', 'refers to a frame that was not saved')
-      pool.retain(reference >> CODING_BITS)
+      if (!pool?.has(numberOf(reference))) throw misfit('references', 'refers to a frame that was not saved')
+      pool.retain(numberOf(reference))
     }
     for (const pool of this.#pools) pool.findFree()
   }
@@ -130,9 +148,18 @@ export class PlaneSlots {
     return 0
   }
 
+  #findOrAdd(plane: number): number {
+    const { planes, depth } = this.part
+    this.#hashed ??= new Int32Array((ENTRIES_PER_PLANE * this.#references.length * depth) / planes)
+    const entry = (hashOf(this.#source) >>> 0) % this.#hashed.length
+    const known = this.#hashed[entry]!
+    if (!this.#pools[codingOf(known)]?.isInUse(numberOf(known)) || !this.#equals(known, plane)) this.#hashed[entry] = this.#add(plane)
+    return this.#hashed[entry]!
+  }
+
   #equals(reference: number, plane: number): boolean {
     if (reference === 0) return false
-    const [coding, number] = [codingOf(reference), reference >> CODING_BITS]
+    const [coding, number] = [codingOf(reference), numberOf(reference)]
     const pool = this.#pools[coding]!
     return matches(this.#source, coding === FLOATS ? null : this.#table(coding, plane), pool.chunk(number).codes, pool.start(number))
   }
@@ -148,20 +175,21 @@ export class PlaneSlots {
     const at = pool.start(number)
     if (coding !== FLOATS) codes.set(this.#encoded[CODINGS[coding]!.bytes - 1]!, at)
     else for (let i = 0, k = from; i < length; i++, k += stride) codes[at + i] = bits[k]!
-    return (number << CODING_BITS) | (coding + 1)
+    return referenceTo(number, coding)
   }
 
-  /** Whether the source has this coding. If so, `#encoded` holds its codes. Vectors are spared the large table of two-byte codes. */
+  /** Whether the source has this coding. If so, `#encoded` holds its codes. */
   #encodes(coding: number, plane: number): boolean {
     const { bytes } = CODINGS[coding]!
-    return (bytes === 1 || this.part.isImage) && encode(this.#source, this.#table(coding, plane), this.#encoded[bytes - 1]!, 0)
+    const isTried = bytes === 1 || this.part.isImage || this.part.length >= LEAST_WIDE_VECTOR
+    return isTried && encode(this.#source, this.#table(coding, plane), this.#encoded[bytes - 1]!, 0)
   }
 
   /** Points `#four` at the four planes from `plane` on. Returns false unless all of them are bytes. */
   #gatherFour(first: number, plane: number): boolean {
     for (let i = 0; i < 4; i++) {
       const reference = this.#references[first + plane + i]!
-      const [coding, number] = [codingOf(reference), reference >> CODING_BITS]
+      const [coding, number] = [codingOf(reference), numberOf(reference)]
       if (reference === 0 || CODINGS[coding]!.bytes !== 1) return false
       const [pool, each] = [this.#pools[coding]!, this.#four[i]!]
       each.words = pool.chunk(number).words
@@ -179,7 +207,7 @@ export class PlaneSlots {
       for (let i = 0; i < length; i++) into[to + i * stride] = 0
       return
     }
-    const [coding, number] = [codingOf(reference), reference >> CODING_BITS]
+    const [coding, number] = [codingOf(reference), numberOf(reference)]
     const pool = this.#pools[coding]!
     const [{ codes, floats }, at] = [pool.chunk(number), pool.start(number)]
     if (coding !== FLOATS) decode(codes, at + done, length - done, this.#table(coding, plane).values, into, to + done * stride, stride)
@@ -188,10 +216,8 @@ export class PlaneSlots {
   }
 
   #table(coding: number, plane: number): Table {
-    const { offsets, factors } = this.part.scaling ?? UNSCALED
-    const channel = plane % Math.max(offsets.length, factors.length)
-    const tables = this.#tables[coding]!
-    tables[channel] ??= tableOf(CODINGS[coding]!, offsets[channel % offsets.length]!, factors[channel % factors.length]!)
-    return tables[channel]
+    const tables = this.#tables[plane]!
+    tables[coding] ??= tableOf(CODINGS[coding]!, ...scaleOf(this.part, plane))
+    return tables[coding]
   }
 }

@@ -1,7 +1,7 @@
 /** Reference-counted planes of one size and type. The pool grows in chunks, so growing copies nothing, and it reuses released planes. */
+import { planeBytes } from '../../util/codings.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { StateFields } from '../state.ts'
-import { planeBytes } from './layout.ts'
 
 /** The size up to which a chunk holds several planes. At most one chunk of a pool is partly unused. */
 const CHUNK_BYTES = 1_048_576
@@ -82,9 +82,13 @@ export class PlanePool {
     return plane >= 0 && plane < this.#used
   }
 
+  isInUse(plane: number): boolean {
+    return this.has(plane) && this.chunk(plane).references[this.#place(plane)]! > 0
+  }
+
   findFree(): void {
     this.#free = []
-    for (let plane = 0; plane < this.#used; plane++) if (this.chunk(plane).references[this.#place(plane)] === 0) this.#free.push(plane)
+    for (let plane = 0; plane < this.#used; plane++) if (!this.isInUse(plane)) this.#free.push(plane)
   }
 
   #place(plane: number): number {

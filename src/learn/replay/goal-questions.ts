@@ -2,26 +2,25 @@
  * For hindsight replay: collects the pairs of achieved and desired goals for one call of `compute_reward` from a replay buffer's
  * observations, each with its step's info.
  */
+
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
+import type { FrameStore } from '../frames/store.ts'
 
 /** The most goal values (1 MiB) in one call of `compute_reward`. The rest of a batch goes into another call. */
 const CALL_VALUES = 262_144
 
 export class GoalQuestions {
   readonly #layout: GoalLayout
-  /** [capacity, width] */
-  readonly #observations: Float32Array | Uint8Array
-  readonly #width: number
+  readonly #observations: FrameStore
   /** [pairs, 2, goal] */
   readonly #pairs: Float32Array
   #infos: Uint8Array[] = []
 
   /** `further` is the number of pairs that may still be added after `isFull` becomes true. */
-  constructor(layout: GoalLayout, observations: Float32Array | Uint8Array, width: number, further: number) {
+  constructor(layout: GoalLayout, observations: FrameStore, further: number) {
     this.#layout = layout
     this.#observations = observations
-    this.#width = width
     this.#pairs = new Float32Array(CALL_VALUES + 2 * layout.size * further)
   }
 
@@ -49,7 +48,6 @@ export class GoalQuestions {
   }
 
   copyGoal(slot: number, kind: 'achieved' | 'desired', into: Float32Array, to: number): void {
-    const from = slot * this.#width + this.#layout[kind]
-    for (let k = 0; k < this.#layout.size; k++) into[to + k] = this.#observations[from + k]!
+    this.#observations.copy(slot, this.#layout[kind], this.#layout.size, into, to)
   }
 }

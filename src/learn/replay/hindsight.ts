@@ -7,11 +7,13 @@
  * goal. That difference is measured for every step soon after the step is stored. A step keeps its real goal until then, and permanently if
  * the difference cannot be measured.
  */
+
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { GoalRewards } from '../../envs/types.ts'
 import type { Scaling } from '../../envs/wrappers/layer.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { SeededRandom } from '../../util/random.ts'
+import type { FrameStore } from '../frames/store.ts'
 import { randomField, type StateFields, usedField } from '../state.ts'
 import { GoalQuestions } from './goal-questions.ts'
 import { PAIRS_COMPARED, type RealStep, RealSteps, type RealStepsOptions } from './real-steps.ts'
@@ -66,13 +68,13 @@ export class Hindsight {
   readonly #goals: number[] = []
   readonly #firstPairs: number[] = []
 
-  constructor(options: HindsightOptions, observations: Float32Array | Uint8Array, capacity: number) {
+  constructor(options: HindsightOptions, observations: FrameStore, capacity: number) {
     this.#options = options
-    this.#width = observations.length / capacity
+    this.#width = observations.width
     this.#successors = new Int32Array(allocateShared(capacity * Int32Array.BYTES_PER_ELEMENT))
     this.#first = new Float64Array(options.rows).fill(NONE)
     this.#last = new Float64Array(options.rows).fill(NONE)
-    this.#questions = new GoalQuestions(options.layout, observations, this.#width, Math.max(options.nStep + 1, PAIRS_COMPARED))
+    this.#questions = new GoalQuestions(options.layout, observations, Math.max(options.nStep + 1, PAIRS_COMPARED))
     this.realSteps = new RealSteps(options, this.#questions, capacity)
   }
 

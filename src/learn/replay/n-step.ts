@@ -49,6 +49,11 @@ export class NStepTransitions {
     this.#current = new Int32Array(environments)
   }
 
+  /** The slot of the last observation that environment `row` has reached. */
+  lastSlot(row: number): number {
+    return this.#current[row]!
+  }
+
   /** Environment `row` has reached the observation in `slot`, whose largest Q value is `value`. Closes the step of n steps ago. */
   follow(row: number, slot: number, value: number): void {
     this.#current[row] = slot

@@ -85,7 +85,7 @@ export class ReplayFeed {
       const { rewards, terminated, truncated } = out
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
-        const slot = this.#replay.push(observations, i, masks)
+        const slot = this.#replay.push(observations, i, masks, transitions.lastSlot(firstRow + i))
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
@@ -110,7 +110,8 @@ export class ReplayFeed {
         const isTerminal = terminated[i] === 1
         if (truncated[i] !== 1 && !(isTerminal && shape.keepsTerminal)) continue
         if (!isTerminal || hindsight !== null) {
-          transitions.truncate(firstRow + i, this.#replay.push(finalObservations, final, finalMasks), finalQ[final] ?? 0)
+          const slot = this.#replay.push(finalObservations, final, finalMasks, transitions.lastSlot(firstRow + i))
+          transitions.truncate(firstRow + i, slot, finalQ[final] ?? 0)
           hindsight?.follow(firstRow + i, this.#replay.pushed - 1, isTerminal)
           hindsight?.end(firstRow + i)
         }

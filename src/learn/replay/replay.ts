@@ -1,6 +1,6 @@
 /**
- * Prioritised replay in flat arrays in shared memory. The size is fixed, and checked before anything is allocated. Every observation is
- * stored once, and a transition refers to the slots of its observation and its next observation. Slots are used in order and the oldest is
+ * Prioritised replay in flat arrays in shared memory. The size is fixed, and checked before anything is allocated. Every frame is stored
+ * once (learn/frames), and a transition refers to the slots of its observation and its next observation. Slots are used in order and the oldest is
  * overwritten, so a transition never outlives its next observation, which was stored later. A slot without a complete transition has
  * priority 0 and is never drawn.
  *
@@ -8,14 +8,17 @@
  * P(i))^-beta divided by the largest in the batch. [Schaul et al. 2016, arXiv 1511.05952, 3.3 and 3.4]
  */
 
+import type { StoredSpace } from '../../ports/frames.ts'
 import type { Random } from '../../ports/random.ts'
 import type { StateArray } from '../../ports/replica.ts'
-import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
-import { requireLength } from '../../util/shapes.ts'
+import { product, requireLength } from '../../util/shapes.ts'
+import { storeBytes } from '../frames/layout.ts'
+import { ANYWHERE } from '../frames/planes.ts'
+import { FrameStore } from '../frames/store.ts'
 import { MAX_PRIORITY_RATIO } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
-import { numberField, type StateFields, usedField } from '../state.ts'
+import { misfit, numberField, type StateFields, usedField } from '../state.ts'
 import { Hindsight, type HindsightOptions } from './hindsight.ts'
 import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
@@ -26,10 +29,10 @@ import { UniformSlots } from './uniform-slots.ts'
 export interface ReplayOptions {
   /** The number of observations that the buffer holds. */
   readonly capacity: number
-  /** Floats of one observation. */
-  readonly observationSize: number
-  /** Stores observations as bytes; they must be whole numbers from 0 to 255. */
-  readonly bytes: boolean
+  /** The space of the stored observations. */
+  readonly space: StoredSpace
+  /** The memory of one stored observation, if the run's manifest states it. */
+  readonly observationBytes?: number | undefined
   /** The flags in one action mask. Absent or 0 if all actions are always allowed. */
   readonly maskSize?: number
   /** The values in one continuous action. Absent or 0 for discrete actions. */
@@ -82,7 +85,7 @@ export class PrioritisedReplay implements TransitionSink {
   readonly capacity: number
   readonly hindsight: Hindsight | null
   readonly #options: ReplayOptions
-  readonly #observations: Float32Array | Uint8Array
+  readonly #observations: FrameStore
   /** The action mask of each observation, or null if all actions are always allowed. */
   readonly #masks: Uint8Array | null
   readonly #actions: Actions
@@ -98,13 +101,16 @@ export class PrioritisedReplay implements TransitionSink {
 
   /** Throws the GrapevineError `replay_memory`, before allocating anything, if the buffer would exceed MAX_REPLAY_BYTES. */
   constructor(options: ReplayOptions) {
-    const { capacity, observationSize, maskSize = 0, actionWidth = 0 } = options
-    requireReplayFits(options)
+    const { capacity, space, maskSize = 0, actionWidth = 0 } = options
+    const least = Math.min(
+      storeBytes(space, 1, () => 1),
+      Float32Array.BYTES_PER_ELEMENT * product(space.shape),
+    )
+    requireReplayFits({ ...options, observationBytes: options.observationBytes ?? least })
     this.capacity = capacity
     this.#options = options
     const words = () => allocateShared(capacity * 4)
-    const numbers = capacity * observationSize
-    this.#observations = options.bytes ? new Uint8Array(allocateShared(numbers)) : new Float32Array(allocateShared(numbers * 4))
+    this.#observations = new FrameStore(space, capacity)
     this.#masks = maskSize === 0 ? null : new Uint8Array(allocateShared(capacity * maskSize))
     this.#actions = actionWidth === 0 ? new Int32Array(words()) : new Float32Array(allocateShared(capacity * actionWidth * 4))
     this.#rewards = new Float32Array(words())
@@ -136,17 +142,12 @@ export class PrioritisedReplay implements TransitionSink {
 
   /**
    * Stores row `row` of `observations` [rows, d] and of `masks` [rows, m] over the oldest observation, and returns its slot. Null `masks`
-   * allow all actions. With byte storage, throws `observation` for a value that does not fit a byte.
+   * allow all actions. `previous` is the slot of the same environment's last observation, as `FrameStore.write` takes it.
    */
-  push(observations: Float32Array, row: number, masks: Uint8Array | null = null): number {
+  push(observations: Float32Array, row: number, masks: Uint8Array | null = null, previous = -1): number {
     const slot = this.#pushed++ % this.capacity
-    const width = this.#options.observationSize
-    const stored = this.#observations
-    const to = slot * width
-    const from = row * width
     this.#priorities.set(slot, 0)
-    for (let k = 0; k < width; k++) stored[to + k] = observations[from + k]!
-    if (this.#options.bytes) this.#requireExact(observations, from, to)
+    this.#observations.write(slot, observations, row, previous)
     if (this.#masks !== null) this.#storeMask(this.#masks, slot, masks, row)
     return slot
   }
@@ -203,11 +204,11 @@ export class PrioritisedReplay implements TransitionSink {
       for (let k = 0; k < width; k++) actions[i * width + k] = this.#actions[slot * width + k]!
       rewards[i] = this.#rewards[slot]!
       discounts[i] = this.#discounts[slot]!
-      this.#read(slot, observations, i)
+      this.#observations.read(slot, observations, i)
       nextSlots[i] = this.#next[slot]!
     }
     this.hindsight?.relabel({ slots, nextSlots, rewards, discounts })
-    for (let i = 0; i < slots.length; i++) this.#read(nextSlots[i]!, nextObservations, i)
+    for (let i = 0; i < slots.length; i++) this.#observations.read(nextSlots[i]!, nextObservations, i)
     if (this.hindsight !== null) {
       this.hindsight.writeGoals(observations, slots.length)
       this.hindsight.writeGoals(nextObservations, slots.length)
@@ -273,7 +274,8 @@ export class PrioritisedReplay implements TransitionSink {
     this.largestReward = numberField(fields, 'largestReward', this.largestReward)
     const { size, capacity } = this
     const filled = (name: string, array: StateArray): void => usedField(fields, name, array, size * (array.length / capacity))
-    filled('observations', this.#observations)
+    if (fields.has('rows') || fields.has('byteRows')) this.#restoreRows(fields, size)
+    else this.#observations.state(fields.under('frames'), size)
     if (this.#masks !== null) filled('masks', this.#masks)
     filled('actions', this.#actions)
     filled('rewards', this.#rewards)
@@ -295,12 +297,20 @@ export class PrioritisedReplay implements TransitionSink {
     return Math.min(Number.isFinite(priority) ? priority : this.#priorities.largest, most)
   }
 
-  #read(slot: number, into: Float32Array, row: number): void {
-    const width = this.#options.observationSize
-    const stored = this.#observations
-    const from = slot * width
-    const to = row * width
-    for (let k = 0; k < width; k++) into[to + k] = stored[from + k]!
+  /** Restores `size` observations that a checkpoint holds as whole rows of floats or of bytes. The rows of empty slots may follow. */
+  #restoreRows(fields: StateFields, size: number): void {
+    const store = this.#observations
+    const row = new Float32Array(store.width)
+    const write = (rows: Float32Array | Uint8Array): void => {
+      if (rows.length < size * row.length) throw misfit('rows', `has ${rows.length} elements where ${size * row.length} are needed`)
+      store.clear()
+      for (let slot = 0; slot < size; slot++) {
+        row.set(rows.subarray(slot * row.length, (slot + 1) * row.length))
+        store.write(slot, row, 0, ANYWHERE)
+      }
+    }
+    if (fields.has('rows')) fields.floats('rows', fields.lengthOf('rows'), () => undefined, write)
+    else fields.bytes('byteRows', () => new Uint8Array(0), write)
   }
 
   #storeMask(stored: Uint8Array, slot: number, masks: Uint8Array | null, row: number): void {
@@ -313,19 +323,6 @@ export class PrioritisedReplay implements TransitionSink {
     for (let i = 0; i < slots.length; i++) {
       const from = this.#nextSlots[i]! * size
       for (let k = 0; k < size; k++) into[i * size + k] = this.#masks![from + k]!
-    }
-  }
-
-  #requireExact(observations: Float32Array, from: number, to: number): void {
-    for (let k = 0; k < this.#options.observationSize; k++) {
-      const value = observations[from + k]!
-      if (this.#observations[to + k] === value) continue
-      throw new GrapevineError(
-        'observation',
-        'local',
-        `An observation holds ${value}, which is no whole number from 0 to 255, so it cannot be stored as a byte; turn byteObservations off.`,
-        { value },
-      )
     }
   }
 }

@@ -5,8 +5,8 @@ import { MAX_REPLAY_BYTES } from '../limits.ts'
 /** The replay buffer options that determine its size. */
 interface ReplaySize {
   readonly capacity: number
-  readonly observationSize: number
-  readonly bytes?: boolean
+  /** The memory of one stored observation, in which each frame counts once (learn/frames). */
+  readonly observationBytes: number
   readonly maskSize?: number
   readonly actionWidth?: number
   /** Truthy with hindsight replay. */
@@ -26,14 +26,14 @@ export function sumTreeBytes(capacity: number): number {
 }
 
 /**
- * An upper bound on a replay buffer's bytes. A uniform buffer takes less, with one byte per slot in place of the sum tree. The infos that
+ * The bytes of a full replay buffer. A uniform buffer takes less, with one byte per slot in place of the sum tree. The infos that
  * hindsight replay may store (step-infos.ts) are not counted.
  */
-export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
+export function replayBytes({ capacity, observationBytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
   // The 4-byte words per slot: reward, discount, next slot, hindsight replay's successor and reward difference, and each value of an
   // action.
   const words = (hindsight ? 5 : 3) + Math.max(actionWidth, 1)
-  return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + sumTreeBytes(capacity)
+  return capacity * (observationBytes + maskSize + 4 * words) + sumTreeBytes(capacity)
 }
 
 /** Throws the GrapevineError `replay_memory` if a replay buffer would exceed MAX_REPLAY_BYTES. */
@@ -41,10 +41,12 @@ export function requireReplayFits(options: ReplaySize): void {
   const { capacity } = options
   const needed = replayBytes(options)
   if (needed > MAX_REPLAY_BYTES) {
+    // The sum tree of a smaller buffer takes at most four float64 for each observation.
+    const most = Math.floor(MAX_REPLAY_BYTES / ((needed - sumTreeBytes(capacity)) / capacity + 4 * Float64Array.BYTES_PER_ELEMENT))
     throw new GrapevineError(
       'replay_memory',
       'local',
-      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity (buffer_size), or set byteObservations where observations are whole numbers up to 255.`,
+      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity (buffer_size) to ${most} or less.`,
       { needed, bound: MAX_REPLAY_BYTES },
     )
   }

@@ -12,12 +12,12 @@ import type { Actions } from '../networks/heads/head.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { replayBytes } from '../replay/size.ts'
 import { arePlausible, foreignRows, type Sharing } from './sharing.ts'
-import { copiedFrom, rowsOfBatch, shapeOf, storeIn } from './transitions.ts'
+import { type PlainFormat, rowsOfBatch, type Stored, shapeOf, TransitionCopier } from './transitions.ts'
 
-export interface ForeignReplayOptions {
+export interface ForeignReplayOptions extends Stored {
   readonly own: PrioritisedReplay
   readonly batch: ReplayBatch<Actions>
-  readonly format: TransitionFormat
+  readonly format: PlainFormat
   /** Exponent of the priorities. */
   readonly alpha: number
   /** The share of a batch that may come from other peers. */
@@ -29,6 +29,7 @@ export interface ForeignReplayOptions {
 export class ForeignReplay implements Sharing {
   readonly format: TransitionFormat
   readonly #options: ForeignReplayOptions
+  readonly #copier: TransitionCopier
   readonly #rowsOfOne: number
   readonly #sectionCount: number
   /** Each sender's buffer, ordered from least to most recently heard. */
@@ -46,7 +47,8 @@ export class ForeignReplay implements Sharing {
     const { batch, share, format } = options
     const rows = batch.slots.length
     const { all, ofOne } = foreignRows(share, rows)
-    this.format = format
+    this.#copier = new TransitionCopier(format, options)
+    this.format = this.#copier.format
     this.#options = options
     this.#rowsOfOne = ofOne
     this.#sectionCount = Math.floor(all / ofOne)
@@ -92,11 +94,11 @@ export class ForeignReplay implements Sharing {
 
   /** The highest-priority transitions among those that are new since the last offer. */
   offer(most: number): SharedTransitions | null {
-    const { own, open, format } = this.#options
+    const { own, open } = this.#options
     const to = Math.max(this.#offeredTo, own.settled(open))
     const slots = own.highest(this.#offeredTo, to, Math.min(most, OFFERED_TRANSITIONS))
     this.#offeredTo = to
-    return copiedFrom(own, slots, format)
+    return this.#copier.copiedFrom(own, slots, most)
   }
 
   take(sender: string, experience: SharedExperience): boolean {
@@ -104,7 +106,7 @@ export class ForeignReplay implements Sharing {
     if (!arePlausible(experience.rewards, this.#options.own.largestReward)) return false
     const buffer = this.#senders.get(sender) ?? this.#newBuffer()
     setLatest(this.#senders, sender, buffer, MAX_FOREIGN_SENDERS)
-    storeIn(buffer, experience)
+    this.#copier.storeIn(buffer, experience)
     return true
   }
 
@@ -116,9 +118,11 @@ export class ForeignReplay implements Sharing {
   }
 
   #newBuffer(): PrioritisedReplay {
-    const { format, alpha } = this.#options
-    const shape = shapeOf(format)
-    const bytesOfOne = replayBytes({ capacity: 2, ...shape })
+    const [{ space, alpha }, { format }] = [this.#options, this]
+    const shape = shapeOf(format, space)
+    // Selected transitions rarely share frames.
+    const observationBytes = format.packing === undefined ? this.#copier.observationBytes : format.packing.transitionBytes / 2
+    const bytesOfOne = replayBytes({ capacity: 2, observationBytes, ...shape })
     const most = Math.floor(MAX_FOREIGN_BYTES / MAX_FOREIGN_SENDERS / bytesOfOne)
     const capacity = 2 * Math.max(this.#rowsOfOne, Math.min(FOREIGN_TRANSITIONS, most))
     return new PrioritisedReplay({ capacity, ...shape, alpha })

@@ -11,11 +11,12 @@ import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { replayBytes } from '../replay/size.ts'
 import { ForeignReplay, type ForeignReplayOptions } from './foreign-replay.ts'
 import { arePlausible, type Sharing, sharesAll } from './sharing.ts'
-import { copiedFrom, rowsOfBatch, shapeOf, storeIn } from './transitions.ts'
+import { rowsOfBatch, shapeOf, TransitionCopier } from './transitions.ts'
 
 export class SharedReplay implements Sharing {
   readonly format: TransitionFormat
   readonly #options: Omit<ForeignReplayOptions, 'share'>
+  readonly #copier: TransitionCopier
   readonly #others: PrioritisedReplay
   /** A cache of views that split the batch into own and other peers' rows, keyed by the number of the latter. */
   readonly #splits = new Map<number, { readonly own: ReplayBatch<Actions>; readonly others: ReplayBatch<Actions> }>()
@@ -25,10 +26,11 @@ export class SharedReplay implements Sharing {
   #heard = 0
 
   constructor(options: Omit<ForeignReplayOptions, 'share'>) {
-    const { own, format, alpha } = options
-    const shape = shapeOf(format)
-    const most = Math.floor(MAX_FOREIGN_BYTES / replayBytes({ capacity: 1, ...shape }))
-    this.format = { ...format, together: true }
+    const { own, format, space, alpha } = options
+    const shape = shapeOf(format, space)
+    this.#copier = new TransitionCopier(format, options)
+    const most = Math.floor(MAX_FOREIGN_BYTES / replayBytes({ capacity: 1, observationBytes: this.#copier.observationBytes, ...shape }))
+    this.format = { ...this.#copier.format, together: true }
     this.#options = options
     this.#others = new PrioritisedReplay({ capacity: 2 * Math.min(own.capacity, Math.max(1, most >> 1)), ...shape, alpha })
   }
@@ -66,15 +68,15 @@ export class SharedReplay implements Sharing {
 
   /** The oldest transitions that have not been offered yet, at most `most` of them. */
   offer(most: number): SharedTransitions | null {
-    const { own, open, format } = this.#options
+    const { own, open } = this.#options
     const from = Math.max(this.#offeredTo, own.pushed - own.capacity)
     this.#offeredTo = Math.max(from, Math.min(from + most, own.settled(open)))
-    return copiedFrom(own, own.highest(from, this.#offeredTo, this.#offeredTo - from), format)
+    return this.#copier.copiedFrom(own, own.highest(from, this.#offeredTo, this.#offeredTo - from), most)
   }
 
   take(_sender: string, experience: SharedExperience): boolean {
     if (experience.kind !== 'transitions' || !arePlausible(experience.rewards, this.#options.own.largestReward)) return false
-    storeIn(this.#others, experience)
+    this.#copier.storeIn(this.#others, experience)
     this.#heard += experience.rewards.length
     return true
   }

@@ -25,8 +25,7 @@ export interface Hyperparameters {
   readonly batchSize?: number
   /** Size of the replay buffer. */
   readonly bufferSize?: number
-  /** Store observations, whole numbers up to 255, as bytes. */
-  readonly byteObservations?: boolean
+  readonly byteObservations?: Value
   /** Move the last layer's bias to the level of the Q values, so that the weights learn only their differences. */
   readonly centreValues?: boolean
   /** The time between checkpoints. */

@@ -67,7 +67,7 @@ export function explainRun(
 ): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
-  const { wrappers, network, hyperparameters, sizing, normaliserSizes, isDivisible = false } = planTask(newRun)
+  const { wrappers, network, hyperparameters, sizing, normaliserSizes, observationBytes, isDivisible = false } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments, normaliserSizes }
@@ -108,6 +108,7 @@ export function explainRun(
       // `sizing` is the rule that derives the sizes of rollouts and minibatches from the run's steps.
       ...(sizing && { sizing }),
       ...circumstancesOf(newRun, hyperparameters, network),
+      ...(observationBytes && { observationBytes }),
     },
     network,
     ...(cooperation.experience && { experience: cooperation.experience }),

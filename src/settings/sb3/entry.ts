@@ -2,7 +2,9 @@
  * Reads an entry of rl-zoo3, which is recognised by having both `policy` and `n_timesteps`. Such an entry was tuned on top of
  * Stable-Baselines3's defaults, so those defaults, and not a preset's values, fill in what it leaves out.
  */
+
 import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
+import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET } from '../../learn/presets.ts'
 import type { Asked } from '../asked.ts'
 import type { Assigned } from '../assignments.ts'
@@ -18,6 +20,11 @@ export function entryDefaults(algorithm: string, { policy }: Assigned): Assigned
   const { sb3 } = algorithmNamed(algorithm)
   const layers = sb3 !== undefined && policy !== 'CnnPolicy' && { net_arch: JSON.stringify(sb3.layers), activation_fn: sb3.activation }
   return { ...sb3?.defaults, normalize: false, frame_stack: 1, ...layers }
+}
+
+/** Whether the plan may change an entry's hyperparameter. It may lower only a `buffer_size` that no set gives, if that does not fit. */
+export function isLeftToPlan(name: string, sets: readonly Assigned[]): boolean {
+  return name === 'replayCapacity' && !sets.some((set) => Object.keys(set).some((typed) => hyperparameterMeant(typed) === name))
 }
 
 /**

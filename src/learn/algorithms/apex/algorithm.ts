@@ -55,7 +55,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
     const hyperparameters = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const { batchSize, nStep, greedyReturns, priorityExponent } = hyperparameters
     const environment = makeEnvironments(hyperparameters.environments)
-    const format = transitionFormat(environment, hyperparameters)
+    const format = transitionFormat(environment)
     const { epsilons, fixedEpsilons, sharedEpsilons } = createEpsilons(context, hyperparameters, environment)
     const { scaling, rewardUnits, gammaInBuffer } = createBatchScaling(settings, hyperparameters, environment)
     const storesRaw = storesUnnormalised(hyperparameters, settings.wrappers)
@@ -169,10 +169,10 @@ export class ApeX extends OffPolicy<Hyperparameters> {
 }
 
 /** The layout of a transition in the replay buffer. Throws unless the actions are discrete. */
-function transitionFormat({ actionSpace, observationSpace, actionMasks }: TrainingVector, { byteObservations: bytes }: Hyperparameters) {
+function transitionFormat({ actionSpace, observationSpace, actionMasks }: TrainingVector) {
   const actions = requireDiscrete(actionSpace)
   const observationSize = observationSpace.low.length
-  return { kind: 'transitions', observationSize, bytes, actions, ...(actionMasks && { masked: true as const }) } as const
+  return { kind: 'transitions', observationSize, actions, ...(actionMasks && { masked: true as const }) } as const
 }
 
 /** Gives each environment of every actor its own epsilon. Actor threads, if there are any, read their epsilons from `sharedEpsilons`. */

@@ -14,7 +14,6 @@ export const HYPERPARAMETERS = {
   learningStarts: OFF_POLICY.learningStarts,
   batchSize: { ...OFF_POLICY.batchSize, initial: 64 },
   replayCapacity: OFF_POLICY.replayCapacity,
-  byteObservations: OFF_POLICY.byteObservations,
   demonstrationShare: OFF_POLICY.demonstrationShare,
   hindsight: OFF_POLICY.hindsight,
   centreValues: OFF_POLICY.centreValues,

@@ -89,7 +89,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
       nextObservations: both.subarray(rows * observationSize),
       actions: new Float32Array(rows * width),
     }
-    const format = { kind: 'transitions', bytes: own.byteObservations, observationSize, actions: null, actionWidth: width } as const
+    const format = { kind: 'transitions', observationSize, actions: null, actionWidth: width } as const
     const biases = CRITICS.map((name) => `critics/${name}/bias`)
     super(context, own, { environment, network, source, episodes, format, batch, biases, alpha: 0, rows: count, nStep: 1, gamma })
     this.#scaling = scaling

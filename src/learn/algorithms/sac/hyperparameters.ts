@@ -10,7 +10,6 @@ export const HYPERPARAMETERS = {
   learningStarts: OFF_POLICY.learningStarts,
   batchSize: OFF_POLICY.batchSize,
   replayCapacity: { ...OFF_POLICY.replayCapacity, initial: 300_000 },
-  byteObservations: OFF_POLICY.byteObservations,
   demonstrationShare: OFF_POLICY.demonstrationShare,
   criticWarmupSteps: {
     kind: 'integer',

@@ -30,7 +30,6 @@ type Sizes = {
   readonly rolloutLength: number
   readonly batchSize?: number
   readonly updatesPerStep?: number
-  readonly byteObservations?: boolean
 }
 
 /**
@@ -41,8 +40,10 @@ export async function timeTask(
   task: Task,
   settings: Holder & { readonly modules: readonly OwnModule[] },
 ): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
-  const { hyperparameters, network } = planTask(task)
-  requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
+  const { hyperparameters, network, wrappers, observationBytes: stored } = planTask(task)
+  const floatBytes = Float32Array.BYTES_PER_ELEMENT * product(network.input)
+  const observationBytes = stored ?? floatBytes
+  requireFits({ algorithm: { id: task.algorithm, hyperparameters, observationBytes }, network }, settings, defaultMemoryLimit())
   const { environment: id, environmentOptions: options } = task
   const cost = sourceOf(id).inPython ? pythonStepCost(id, options) : await measuredModule(settings.modules[0]?.file ?? id, options)
   const stepMs = cost?.stepMs
@@ -52,7 +53,9 @@ export async function timeTask(
   const { batchSize = rows, updatesPerStep = 1 / batchSize } = own
   const updatesMs = rows * updatesPerStep * (await timeUpdate(network, batchSize))
   const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
-  const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * product(network.input) + STEP_BYTES
+  // A message may have to bring every frame of a stack.
+  const frames = Number(wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1)
+  const stepBytes = Math.min(frames * observationBytes, floatBytes) + STEP_BYTES
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),

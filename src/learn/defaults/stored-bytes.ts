@@ -1,0 +1,52 @@
+/** The memory that one stored observation of a new run takes, and the replay buffer that follows from it. */
+import type { BoxSpace } from '../../envs/types.ts'
+import { normalisedSpans } from '../../envs/wrappers/spans.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
+import { type PlanarPart, storeBytes } from '../frames/layout.ts'
+import { DEFAULT_REPLAY_BYTES, MAX_REPLAY_BYTES } from '../limits.ts'
+import { replayBytes } from '../replay/size.ts'
+import type { Task } from '../task.ts'
+import { normalisationOf } from './normalisers.ts'
+
+type Values = Readonly<Record<string, HyperValue>>
+
+/** The `buffer_size` of rl-zoo3's entries for Atari. */
+const ENTRY_IMAGE_CAPACITY = 100_000
+
+/**
+ * The bytes of one observation of the wrapped `space` in a store of frames, by the values that the rehearsal saw. Undefined unless that is
+ * less than its floats take.
+ */
+export function observationBytesOf(task: Task, space: BoxSpace, wrappers: readonly WrapperUse[]): number | undefined {
+  const isNormalisedFirst =
+    wrappers.some(({ id }) => id === 'normaliseObservations') && normalisationOf(task.algorithm, task.hyperparameters) !== 'deferred'
+  const normalised = isNormalisedFirst ? normalisedSpans(space) : []
+  const valueBytes = ({ index, from, isImage }: PlanarPart): number => {
+    if (normalised.some((span) => from >= span.from && from < span.from + span.size)) return 4
+    return task.survey?.valueBytes?.[index] ?? (isImage ? 1 : 4)
+  }
+  // Without the wrapper `image`, only the rehearsal knows of frames that the environment stacks. A store finds them all the same.
+  const parts = space.parts?.map((part, i) => ({
+    ...part,
+    ownFrames: part.ownFrames ?? (part.kind === 'picture' && !part.isGrid ? task.survey?.contents?.[i]?.pixels?.frames : undefined) ?? 1,
+  }))
+  const bytes = Math.ceil(storeBytes({ ...space, ...(parts && { parts }) }, 1, valueBytes))
+  return bytes < space.low.length * Float32Array.BYTES_PER_ELEMENT ? bytes : undefined
+}
+
+/**
+ * Lowers the `buffer_size` that an rl-zoo3 entry leaves to Stable-Baselines3's default, if a buffer of that size would be refused.
+ * `observationBytes` is the memory of one stored observation.
+ */
+export function withEntryReplay(values: Values, { isEntry, given = [] }: Task, observationBytes: number): Values {
+  const { replayCapacity: capacity, hindsight } = values
+  if (!isEntry || typeof capacity !== 'number' || given.includes('replayCapacity')) return values
+  if (replayBytes({ capacity, observationBytes, hindsight }) <= MAX_REPLAY_BYTES) return values
+  return { ...values, replayCapacity: Math.min(ENTRY_IMAGE_CAPACITY, defaultCapacity(observationBytes)) }
+}
+
+/** The most observations in a replay buffer whose size nobody chose. */
+export function defaultCapacity(observationBytes: number): number {
+  return Math.max(1, Math.floor(DEFAULT_REPLAY_BYTES / observationBytes))
+}
