@@ -149,6 +149,7 @@ test('what cannot play a game is refused, with what can', () => {
     ...['a2c', 'a3c', 'impala', 'apex', 'sac'].map((algo) => [{ algo }, /^Games in turns are for ppo, and \w+ cannot/] as const),
     [{ set: { memory: 16 } }, /^A recurrent layer .* cannot play a game/],
     [{ set: { frameStack: 2 } }, /^Leave frameStack/],
+    [{ set: { actionHistory: 2 } }, /^Leave actionHistory/],
     [{ set: { wrappers: 'normaliseRewards,stickyActions' } }, /^Leave normaliseRewards.*\nLeave stickyActions/],
     [{ actors: 2 }, /^Actor threads/],
   ] as const)

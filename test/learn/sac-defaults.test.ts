@@ -39,7 +39,7 @@ test('SAC sees as many of its last actions as the environment hides, unless the 
   assert.deepEqual([await historyOf(pipe(1)), await historyOf(pipe(7))], [1, 7])
   // A single instance may be a real system, which gets no actions for such a check.
   assert.equal(await historyOf(pipe(7), { set: ['n_envs=1'] }), 0)
-  assert.equal(await historyOf(pipe(7), { set: ['action_history=2'] }), 2)
+  assert.equal(await historyOf(pipe(7), { set: ['actionHistory=2'] }), 2)
   for (const flags of [{ set: ['actionHistory=0'] }, { algo: 'ppo' }, { preset: 'classic' }])
     assert.equal(await historyOf(pipe(7), flags), 0)
 })

@@ -13,6 +13,9 @@ const LONGEST_DELAY = 32
 /** The most steps that the search takes. It takes two if an action shows at once. */
 export const DELAY_STEPS = 2 + 3 * (LONGEST_DELAY + 1)
 
+/** An observation with more values than this counts as an image, whatever its space declares. */
+const MOST_VALUES = 4_096
+
 /** The two first actions, as shares of the way from the lower to the upper bound. */
 const FIRST_ACTIONS = [0.1, 0.9] as const
 
@@ -22,7 +25,8 @@ const FIRST_ACTIONS = [0.1, 0.9] as const
  */
 export function hiddenDelay(vector: VectorEnvironment, seed: number, begin: () => void): number {
   const bounds = actionBounds(vector.actionSpace)
-  const hasImage = vector.observationSpace.parts?.some(({ kind }) => kind === 'picture')
+  const { parts, low: values } = vector.observationSpace
+  const hasImage = values.length > MOST_VALUES || parts?.some(({ kind }) => kind === 'picture')
   if (vector.actionSpace.kind !== 'box' || bounds.includes(null) || hasImage) return 0
   /** The observations of one episode as texts, from that of `reset` on. */
   const play = (share: number, steps: number): string[] => {

@@ -196,7 +196,7 @@ function checkExperienceFits(learner: Learner): void {
  */
 export async function initialiseFrom(
   run: Run,
-  { tensors, normalisers, environment }: InitialWeights,
+  { tensors, normalisers, environment, architecture }: InitialWeights,
   path: string,
   warn: (code: string, message: string) => void,
 ): Promise<void> {
@@ -204,8 +204,10 @@ export async function initialiseFrom(
   const isActorAlone = environment?.spaces?.criticOnly !== undefined
   const isOfCritics = (name: string): boolean => name.startsWith(CRITIC_SLICES) || (isActorAlone && name.startsWith('value/'))
   const lacksCritics = untaken.some(isOfCritics) && !Object.keys(tensors).some(isOfCritics)
-  if (lacksCritics)
-    warn('init_from', `The critics start fresh, because ${path} has none to train on; a data folder or a checkpoint has them.`)
+  const why = architecture?.network.critics
+    ? 'the useful range of the actions has grown'
+    : `${path} has none to train on; a data folder or a checkpoint has them`
+  if (lacksCritics) warn('init_from', `The critics start fresh, because ${why}.`)
   const left = lacksCritics ? untaken.filter((name) => !isOfCritics(name)) : untaken
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
