@@ -67,6 +67,7 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
     ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },
     activation: network && [...network.torso, ...network.heads[0]!.layers].findLast((layer) => layer.kind === 'dense')?.activation,
     logStdInit: network?.vectors[0]?.initial,
+    actionHistory: wrappers && 0,
     frameStack: wrappers && (wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1),
     ...{
       addEnvironments: true,
