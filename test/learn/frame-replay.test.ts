@@ -237,9 +237,11 @@ test('a goal is read from a short vector and from an image', () => {
   assert.deepEqual([...into], [...rows.subarray(-2), ...rows.subarray(WIDTH + 7, WIDTH + 10)])
 })
 
-test('a checkpoint is sealed without a copy of its arrays', () => {
+test('a checkpoint is sealed without a copy of its arrays, unless another thread can change them', () => {
   const frames = Uint8Array.of(1, 2, 3)
-  const pieces = sealPieces({ tensors: vectors({ frames }), metadata: {} })
+  const shared = new Float32Array(new SharedArrayBuffer(4))
+  const pieces = sealPieces({ tensors: vectors({ frames, shared }), metadata: {} })
+  shared[0] = 1
   assert.equal(pieces.at(-1)!.buffer, frames.buffer)
   assert.deepEqual(openSealed(joined(pieces)).tensors.frames!.data, frames)
 })

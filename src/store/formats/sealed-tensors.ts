@@ -16,7 +16,9 @@ export function sealTensors(file: TensorFile): Uint8Array {
 
 /** The bytes of `sealTensors` in pieces that share the tensors' memory, for a file that may be too large to copy. */
 export function sealPieces({ tensors, metadata }: TensorFile): Uint8Array[] {
-  const pieces = safetensorsPieces({ tensors, metadata: { sha256: '0'.repeat(SEAL_DIGITS), ...metadata } })
+  const views = safetensorsPieces({ tensors, metadata: { sha256: '0'.repeat(SEAL_DIGITS), ...metadata } })
+  // Another thread could change shared memory between the checksum and the write.
+  const pieces = views.map((view) => (view.buffer instanceof ArrayBuffer ? view : view.slice()))
   pieces[0]!.set(new TextEncoder().encode(sha256Hex(...pieces)), SEAL_AT)
   return pieces
 }

@@ -35,6 +35,6 @@ export type ComputeCalls = typeof calls
 serveCalls(calls, {
   transfer: {
     freeze: ({ result }) => [result.body.buffer],
-    sealTensors: ({ result }) => [...new Set(result.map(({ buffer }) => buffer))].filter((buffer) => buffer instanceof ArrayBuffer),
+    sealTensors: ({ result }) => [...new Set(result.map(({ buffer }) => buffer))],
   },
 })
