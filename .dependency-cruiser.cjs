@@ -49,7 +49,7 @@ const rooms = {
     networks: ['maths'],
     sizes: [],
     frames: [],
-    collect: ['networks', 'sizes', 'maths'],
+    collect: ['networks', 'sizes', 'maths', 'frames'],
     replay: ['collect', 'networks', 'maths', 'frames'],
     sharing: ['replay', 'collect', 'networks', 'maths', 'frames'],
     evaluate: ['collect', 'networks', 'maths'],
