@@ -18,16 +18,39 @@ from gymnasium import spaces
 STEPS = 6
 QUIET: dict[str, Any] = {"seed": 1, "n_envs": 1, "cores": 1, "eval_every": 0, "verbose": False}
 TORQUE = spaces.Box(100, 300, (2,))
+# Each space with the axes of its rows and columns.
+CAMERAS = {
+    "colour": (spaces.Box(0, 255, (18, 20, 3), np.uint8), (0, 1)),
+    "planes": (spaces.Box(0, 255, (3, 18, 20), np.uint8), (1, 2)),
+    "float_planes": (spaces.Box(0, 1, (4, 18, 20)), (1, 2)),
+    "frames": (spaces.Box(0, 255, (2, 18, 20, 3), np.uint8), (1, 2)),
+    "frames_of_planes": (spaces.Box(0, 255, (2, 3, 18, 20), np.uint8), (2, 3)),
+    "depth": (spaces.Box(0, 65_535, (18, 20), np.uint16), (0, 1)),
+    "range": (spaces.Box(0, np.inf, (18, 20)), (0, 1)),
+}
+HOLES = {"depth": [0, 0, 0], "range": [0, np.inf, np.nan]}
 
 
 class Shown(gymnasium.Env[Any, Any]):
-    """Shows random observations. A float64 part is a position far from the origin, and an action mask allows about half the actions."""
+    """Shows random observations. The part `position` lies far from the origin, and `cameras` show smooth images."""
 
     def look(self) -> Any:
         seen = self.observation_space.sample()
         if isinstance(seen, dict) and "position" in seen:
             seen["position"] = 5_334_000 + self.np_random.uniform(-0.1, 0.1, 2)
+        if isinstance(seen, dict) and "cameras" in seen:
+            seen["cameras"] = {name: self.image(name) for name in CAMERAS}
         return seen
+
+    def image(self, name: str) -> Any:
+        """A depth image has holes."""
+        space, (rows, columns) = CAMERAS[name]
+        places = np.indices(space.shape)
+        phases = self.np_random.uniform(0, 6, [1 if axis in (rows, columns) else length for axis, length in enumerate(space.shape)])
+        image = (0.5 + 0.4 * np.sin(0.2 * places[rows] + 0.15 * places[columns] + phases)) * min(space.high.max(), 4_000)
+        if name in HOLES:
+            image[self.np_random.integers(4), :3] = HOLES[name]
+        return image.astype(space.dtype)
 
     def reset(self, *, seed: int | None = None, options: Any = None) -> tuple[Any, dict[str, Any]]:
         super().reset(seed=seed)
@@ -130,17 +153,13 @@ class NamedInputs(unittest.TestCase):
             episode.append(self.env.step(actions[-1])[0])
 
     def test_cameras_beside_readings(self) -> None:
-        cameras = {
-            "colour": spaces.Box(0, 255, (10, 12, 3), np.uint8),
-            "planes": spaces.Box(0, 255, (3, 10, 12), np.uint8),
-            "grey": spaces.Box(0, 255, (9, 8), np.uint8),
-            "depth": spaces.Box(0, 65_535, (10, 12), np.uint16),
-        }
+        cameras = {name: space for name, (space, _) in CAMERAS.items()}
         arm = spaces.Tuple([spaces.Box(-50, 200, (3,)), spaces.Discrete(3, start=-1)])
         observations = spaces.Dict(cameras=spaces.Dict(cameras), arm=arm, position=spaces.Box(-np.inf, np.inf, (2,), np.float64))
         about = self.played(observations, spaces.Box(-1, 1, (1,)), frame_stack=3, action_history=2, env_kwargs={"token": "hunter2"})
         self.assertIn("offsets", self.policy.facts)
-        self.assertIn({"name": "cameras.depth", "dtype": "uint16", "shape": [10, 12], "key": ["cameras", "depth"]}, about["inputs"])
+        self.assertEqual([stage["kind"] for stage in self.policy.facts["observe"]].count("image"), len(CAMERAS))
+        self.assertIn({"name": "cameras.depth", "dtype": "uint16", "shape": [18, 20], "key": ["cameras", "depth"]}, about["inputs"])
         self.assertEqual(
             [(each["name"], each["next"]) for each in about["state"]], [("history", "next_history"), ("last_action", "next_last_action")]
         )
@@ -151,6 +170,17 @@ class NamedInputs(unittest.TestCase):
     def test_a_single_camera_with_its_channels_first(self) -> None:
         about = self.played(spaces.Box(0, 255, (3, 10, 12), np.uint8), spaces.Box(-1, 1, (1,)), frame_stack=2)
         self.assertEqual(about["inputs"], [{"name": "observation", "dtype": "uint8", "shape": [3, 10, 12], "key": []}])
+        self.check_flat()
+
+    def test_no_model_asks_for_the_parts_of_the_critic(self) -> None:
+        parts = {
+            "a_state": spaces.Box(-9, 9, (4,)),
+            "camera": CAMERAS["planes"][0],
+            "position": spaces.Box(-np.inf, np.inf, (2,), np.float64),
+        }
+        stack = {"camera": 2, "position": 3}
+        about = self.played(spaces.Dict(parts), spaces.Box(-1, 1, (1,)), critic_only=["a_state"], frame_stack=stack, action_history=1)
+        self.assertEqual([each["name"] for each in about["inputs"]], ["camera", "position"])
         self.check_flat()
 
     def test_a_stack_of_readings_for_sac(self) -> None:
@@ -183,6 +213,6 @@ class NamedInputs(unittest.TestCase):
         model, _ = opened(self.folder / "named.onnx")
         for outside in (2, 10):
             with self.assertRaisesRegex(Exception, "the input observation has a value outside its space"):
-                model.run(None, {"observation": np.array([3, outside])})
+                model.run(None, {each["name"]: named_input(each, outside) for each in about["inputs"]})
         with self.assertRaisesRegex(ValueError, "Only an ONNX model has named inputs"):
             self.policy.save(self.folder / "policy.safetensors", inputs="named")
