@@ -12,20 +12,18 @@
  */
 
 import { layout } from '../../engines/layout/layout.ts'
-import { HOLE, NUMBER_MAX } from '../../envs/limits.ts'
 import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, type Shape } from '../../learn/networks/graph.ts'
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { Message } from '../../util/protobuf.ts'
-import { product } from '../../util/shapes.ts'
-import { type InputNormalisation, inputNormalisations, inputSequences, mapped, rowNormalisations } from './normalisation.ts'
+import { inputSequences, rowNormalisations } from './normalisation.ts'
 import { actionParts, flatAction, type Heads, joinedAction, SAMPLING_NOTE, sampled } from './onnx-action.ts'
 import { flatInputs, type Observed } from './onnx-flat.ts'
 import { Graph, int, ints } from './onnx-graph.ts'
 import { type NamedObserved, namedInputs } from './onnx-named.ts'
-import { OnnxTables, outsideSequences, padded, withoutSequences } from './onnx-tables.ts'
+import { normalised, normalisedInput } from './onnx-normalise.ts'
+import { OnnxTables, padded, withoutSequences } from './onnx-tables.ts'
 
-const LARGEST_FLOAT = 3.4028234663852886e38
 const OPSET = 17
 /** The ONNX file format version that belongs to opset 17. */
 const IR_VERSION = 8
@@ -98,9 +96,7 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   const { network } = facts
   const sequences = inputSequences(facts)
   const width = network.input[0]!
-  const kept = (all: readonly number[]) => outsideSequences(all, sequences)
-  const all = inputNormalisations(facts).map((one) => mapped(one, kept))
-  const rest = observed.rest && normalised(graph, observed.rest, network.input.with(0, withoutSequences(width, sequences)), all)
+  const rest = observed.rest && normalisedInput(graph, facts, observed.rest)
   const rows = sequences.map(({ columns }, i) => normalised(graph, observed.rows[i]!, [columns], rowNormalisations(facts, i)))
   const isPadded = sequences.length > 0 && sequencesOf(network).length === 0
   const values = [isPadded ? padded(graph, width, rest, sequences, rows) : rest]
@@ -115,37 +111,4 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   }
   for (const layer of layers) values.push(added(layer))
   return values
-}
-
-/** Adds the nodes that apply `normalisations` to `x`. `shape` is that of the last axes of `x`, which the normalisations cover. */
-function normalised(graph: Graph, x: string, shape: Shape, normalisations: readonly InputNormalisation[]): string {
-  // A constant that repeats, as that of an image does, is broadcast from a scalar or from one value for each channel.
-  const like = (values: readonly number[]): string => {
-    const repeats = (period: number) => values.every((value, i) => Object.is(value, values[i % period]))
-    if (repeats(1)) return graph.scalar(values[0]!)
-    const axes = repeats(shape.at(-1)!) ? shape.slice(-1) : shape
-    return graph.constant(Float32Array.from(values.slice(0, product(axes))), axes)
-  }
-  const withoutHoles = (value: string, fill: readonly number[]): string => {
-    const magnitude = graph.node('Abs', [value])
-    const isAbove = graph.node('Greater', [magnitude, like(fill.map((each) => (Number.isNaN(each) ? -1 : HOLE)))])
-    const isReading = graph.node('And', [isAbove, graph.node('LessOrEqual', [magnitude, graph.scalar(NUMBER_MAX)])])
-    return graph.node('Where', [isReading, value, like(fill)])
-  }
-  // All images are mended first, because a value that is not finite would not pass unchanged through the nodes of another image.
-  const fills = normalisations.flatMap(({ fill }) => (fill ? [fill] : []))
-  const fill = fills[0]?.map((_, i) => fills.find((each) => !Number.isNaN(each[i]))?.[i] ?? Number.NaN)
-  return normalisations.reduce(
-    (value, { mean, scale, clip, fill: isImage }) => {
-      const scaled = graph.node('Mul', [graph.node('Sub', [value, like(mean)]), like(scale)])
-      if (clip.every((each) => each === Number.POSITIVE_INFINITY)) return scaled
-      const most = clip.map((each) => Math.min(each, LARGEST_FLOAT))
-      const clipped = graph.node('Max', [graph.node('Min', [scaled, like(most)]), like(most.map((each) => -each))])
-      if (!isImage) return clipped
-      const beyond = graph.node('Sub', [scaled, clipped])
-      const compressed = graph.node('Log', [graph.node('Add', [graph.node('Abs', [beyond]), graph.scalar(1)])])
-      return graph.node('Add', [clipped, graph.node('Mul', [graph.node('Sign', [beyond]), compressed])])
-    },
-    fill ? withoutHoles(x, fill) : x,
-  )
 }

@@ -126,6 +126,12 @@ const CASES: Readonly<Record<string, readonly [DeclaredSpace, DeclaredSpace, Par
     { algorithm: 'apex' },
     [],
   ],
+  'a camera between readings and a table': [
+    dict({ arm: box([3]), camera: box([8, 10], 0, 255), jobs: box([6, 3]) }),
+    TORQUES,
+    { observationLayout: 'table' },
+    ['history'],
+  ],
   'the last actions': [ROBOT, MIXED, { actionHistory: 3 }, ['history', 'last_action']],
   'the last action beside a single camera': [box([3, 8, 10], 0, 255), TORQUES, { actionHistory: 1, frameStack: 1 }, ['last_action']],
   'a transposed copy of a table, before the last action': [
@@ -153,6 +159,12 @@ for (const [name, [observations, actions, choices, state]] of Object.entries(CAS
     assert.notEqual(about.actions.length, 0)
   })
 }
+
+test('a camera beside readings adds no constants for each pixel', () => {
+  const file = policyFor(dict({ arm: box([3]), camera: box([64, 64, 3], 0, 255) }), TORQUES, { frameStack: 4 })
+  // One float32 for each value of the stack would take 196,608 bytes.
+  assert.ok(encodeOnnx(file, 'named').length - file.parameters.byteLength < 20_000)
+})
 
 test('a policy that needs sampling names its sampled action as the one to take', () => {
   const { facts, parameters } = policyFor(box([4]), TORQUES)
