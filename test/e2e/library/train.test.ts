@@ -1,6 +1,6 @@
 /** `train` within this process. program.test.ts has what needs a process of its own. */
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -37,6 +37,9 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   await policy.save(file)
   assert.deepEqual(answers(await loadPolicy(file)), [5, 6])
   assert.deepEqual(answers(await loadFolder(policy.dataDir)), [5, 6])
+  await policy.save(`${file}.onnx`, { inputs: 'named' })
+  assert.match(readFileSync(`${file}.onnx`, 'latin1'), /"actions":\[\{"name":"[^}]*"key":\[/)
+  await assert.rejects(policy.save(file, { inputs: 'named' }), { message: /^Only an ONNX model has named inputs/ })
   await assert.rejects(policy.save('policy.zip'), { message: /write "policy\.safetensors"/ })
   await assert.rejects(policy.evaluate({ episods: 1 } as never), { message: /did you mean episodes\?/ })
 
