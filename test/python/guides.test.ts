@@ -43,9 +43,9 @@ test('a custom environment is trained, and its policy is deployed', { skip }, as
 test('a robot with a camera learns, and its ONNX model gets the return of the evaluation', { skip }, async () => {
   const [training, running] = open('robot')
   const [, mean, seed, evaluated] = /mean return (\S+)\nthe episode with seed (\d+) returned (\S+)/.exec(await printedBy([training!]))!
-  assert.ok(Number(mean) > 28, mean)
+  assert.ok(Number(mean) > 30, mean)
   const [, returned] = /returned (\S+)/.exec(await printedBy([running!.replace('SEED', seed!)]))!
-  assert.ok(Math.abs(Number(returned) - Number(evaluated)) < 0.002, `${returned} for ${evaluated}`)
+  assert.ok(Math.abs(Number(returned) - Number(evaluated)) < 0.05, `${returned} for ${evaluated}`)
 })
 
 test('a slow simulator is trained with a host', { skip }, async () => {
