@@ -78,12 +78,13 @@ def onnx_input(policy, shape, space, leaves, observations):
     wrappers = policy.facts["wrappers"]
     frames = next((wrapper["options"].get("frames") or max(wrapper["options"]["parts"].values()) for wrapper in wrappers if wrapper["id"] == "frameStack"), 1)
     grids = {wrapper["options"]["part"] for wrapper in wrappers if wrapper["id"] == "grid"}
+    tables = {wrapper["options"]["part"] for wrapper in wrappers if wrapper["id"] == "table"}
     images = {i for i, (leaf, _) in enumerate(leaves) if leaf.dtype == np.uint8}
     ends = np.cumsum([spaces.flatdim(leaf) for leaf, _ in leaves])[:-1]
     history = [np.split(spaces.flatten(space, seen), ends) for seen in ([observations[0]] * frames + observations)[-frames:]]
     row = []
     for i, (leaf, axis) in enumerate(leaves):
-        own = [parts[i] for parts in history]
+        own = [parts[i] for parts in (history[-1:] if i in tables else history)]
         if i in images | grids or (len(shape) == 3 and len(leaf.shape) == 3):
             axis = axis if i in images | grids else 2
             joined = np.concatenate([np.atleast_3d(frame.reshape(leaf.shape)) for frame in own], axis=axis)
