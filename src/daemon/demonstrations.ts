@@ -13,6 +13,7 @@ import { findEnvironment } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
+import { unmendedParts } from '../envs/wrappers/holes.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
 import { lacksParts, withStandIns } from '../learn/demonstrations/critic-only.ts'
 import { stepsOf } from '../learn/demonstrations/items.ts'
@@ -225,6 +226,7 @@ export function spacesOf({ environment: { id, options }, wrappers }: LearnerSett
     masked: actionMasks !== undefined,
     stored: storedSpaces?.[0],
     timeLimit,
+    finiteParts: unmendedParts(observationSpace, wrappers),
     ...(offsets.length > 0 && { offsets }),
   }
 }

@@ -7,6 +7,7 @@ import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { record } from '../../src/envs/rehearsal/recording.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
+import { imagesIn } from '../../src/learn/defaults/images.ts'
 import type { Task } from '../../src/learn/task.ts'
 import type { TaskPlan } from '../../src/learn/task-plan.ts'
 import { stagesOf } from '../../src/policies/observing.ts'
@@ -287,6 +288,17 @@ test('a slow environment gets the same scale as a fast one', () => {
   const [fast, slow] = [() => 0, () => (now += 60_000)].map((nowMs) => record(makeVectorEnv(environment, 1), { nowMs }))
   assert.ok(slow!.actions.length < fast!.actions.length / 2)
   assert.deepEqual(slow!.contents[0]!.pixels, fast!.contents[0]!.pixels)
+})
+
+test('where no step may be played, the first observation tells images from tables and boards', () => {
+  const isImage = (sensor: Sensor) => {
+    const vector = makeVectorEnv(environmentOf(sensor), 1)
+    return imagesIn(vector.observationSpace, vector.actionSpace, record(vector, { nowMs: () => 0, steps: 0 }).contents).length > 0
+  }
+  // Stripes without an axis of channels could be the columns of a table.
+  for (const [name, sensor] of IMAGES) assert.equal(isImage(sensor), name !== 'a scrolling stripe', name)
+  for (const [name, sensor] of OTHERS) assert.ok(!isImage(sensor), name)
+  assert.ok(isImage(board([12, 12, 1], UNIT, ([, column], _, noise) => Number(column! < 3) * 0.9 + noise / 10)))
 })
 
 test('a custom model, an entry of rl-zoo3 and a given network keep the scale of 0 to 1, and an initial policy keeps its own', () => {

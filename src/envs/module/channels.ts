@@ -42,6 +42,9 @@ const STRIPES_BELOW = 0.1
 /** What never changes counts as evidence only from this correlation on, because the fixed levels of a table's columns correlate by chance. */
 const STILL_LIKENESS = 0.6
 
+/** Stripes that never move count only as this correlation, because the columns of a table form stripes too. */
+const STILL_STRIPES = 0.2
+
 /** Holes are placed this share of the readings' range outside that range, so they can be told from readings without drowning them. */
 const HOLE_GAP = 0.25
 
@@ -131,13 +134,14 @@ function measure(frames: Frames, height: number, width: number): Channel {
   const movingLikeness = moves
     ? Math.max(onBoth(moving), ...moving.map(({ likeness }, axis) => (isStripes(axis) ? likeness - chance : 0)))
     : null
+  const stripes = Math.max(...whole.map(({ likeness }, axis) => (isStripes(axis) ? likeness - chance : 0)))
   const isStructured = [...whole, ...moving].some(({ likeness }) => likeness - chance > NOISE.likeness)
   return {
     centre,
     contrast,
     fill: 0,
     showsSomething: contrast > 0 && (isStructured || 2 * plain > count || contrast > NOISE.deviations * Math.sqrt(squares / count)),
-    likeness: Math.max(movingLikeness ?? 0, !moves || onBoth(whole) >= STILL_LIKENESS ? onBoth(whole) : 0),
+    likeness: Math.max(movingLikeness ?? Math.min(stripes, STILL_STRIPES), !moves || onBoth(whole) >= STILL_LIKENESS ? onBoth(whole) : 0),
     movingLikeness,
     isPlain: plain >= PLAIN_SHARE * count,
     isBinary,

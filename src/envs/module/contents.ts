@@ -110,17 +110,19 @@ export class ContentsWatch {
 function summaries(frame: Float32Array, { planes, height, width, channels }: ImageAxes): readonly ArrayLike<number>[] {
   const [sums, counts] = [new Float64Array(BLOCKS * BLOCKS), new Float64Array(BLOCKS * BLOCKS)]
   const depth = channels / planes
-  let [down, right, i] = [0, 0, 0]
+  let down = 0
+  let right = 0
+  let i = 0
   for (let line = 0; line < planes * height; line++) {
     const row = line % height
     for (let column = 0; column < width; column++) {
       const block = Math.floor((row * BLOCKS) / height) * BLOCKS + Math.floor((column * BLOCKS) / width)
-      for (const end = i + depth; i < end; i++) {
-        down += frame[i]! * (row - (height - 1) / 2)
-        right += frame[i]! * (column - (width - 1) / 2)
-        sums[block]! += frame[i]!
-        counts[block]! += Number(Math.abs(frame[i]!) > HOLE)
-      }
+      let pixel = 0
+      for (const end = i + depth; i < end; i++) pixel += frame[i]!
+      down += pixel * (row - (height - 1) / 2)
+      right += pixel * (column - (width - 1) / 2)
+      sums[block]! += pixel
+      if (Math.abs(pixel) > HOLE) counts[block]!++
     }
   }
   return [[down], [right], sums.map((sum, block) => sum / Math.max(1, counts[block]!))]

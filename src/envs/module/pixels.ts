@@ -38,7 +38,10 @@ export interface Pixels {
   readonly fill: readonly number[]
   /** The correlation of neighbouring values along both axes, in the channel where it is highest. */
   readonly likeness: number
-  /** That correlation for what changes between observations, in the changing channel where it is lowest. 0 if nothing changes. */
+  /**
+   * That correlation for what changes between observations, in the changing channel where it is lowest. It is 0 if nothing changes. In a
+   * single observation, anything may be what changes.
+   */
   readonly movingLikeness: number
   /** Whether nearly all values of each channel are one background value. */
   readonly isPlain: boolean
@@ -93,7 +96,10 @@ export class PixelWatch {
       const frames = this.#seen.map((_, at) => this.#plane(at, newest + channel))
       return measureChannel(frames, height, width)
     })
-    const moving = measured.flatMap(({ movingLikeness }) => movingLikeness ?? [])
+    const isSingle = this.#seen.length === 1
+    const moving = measured.flatMap(
+      ({ movingLikeness, likeness, contrast }) => movingLikeness ?? (isSingle && contrast > 0 ? likeness : []),
+    )
     return {
       frames: channels / depth,
       ...scalesOf(measured, this.#range),

@@ -1,6 +1,6 @@
 /**
  * Depth cameras report a pixel without a reading as NaN or infinity. An environment's side cannot know which parts a run reads as images,
- * so it writes HOLE for such values in every part whose shape an image could have. This layer watches the other parts of that shape.
+ * so it writes HOLE for such values in every part whose shape an image could have. These functions watch the other parts of that shape.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { HOLE } from '../limits.ts'
@@ -17,30 +17,51 @@ export function unmendedParts(space: BoxSpace, uses: readonly { id: string; opti
   return partsWithHoles(space).filter((part) => !isImage(part))
 }
 
-/** In training, reports each episode with a hole in one of the `parts`, and throws `observation` if such episodes are frequent. */
-export function watchHoles(parts: readonly number[], inner: VectorEnvironment, { training }: WrapContext): Layer {
-  if (training === null) return { environment: inner }
-  const { observationSpace: space, count } = inner
+/**
+ * Looks for holes in the `parts`. `found` hears of an episode's first hole, in words that continue a sentence about the environment.
+ * `ended` hears of each episode's end, with those words if the episode had a hole.
+ */
+export function watchHoles(
+  parts: readonly number[],
+  inner: VectorEnvironment,
+  { found, ended }: { found?(finding: string): void; ended(row: number, finding: string | undefined): void },
+): VectorEnvironment {
+  if (parts.length === 0) return inner
+  const { observationSpace: space } = inner
   const spans = spansOf(space)
-  const isSpoiled = new Uint8Array(count)
-  let [episodes, spoiled] = [count, 0]
+  const findings: (string | undefined)[] = []
   const changes = changingObservations(inner, (values, row) => {
     for (const part of parts) {
       const start = row * space.low.length + spans[part]!.from
-      if (isSpoiled[row] === 1 || !values.subarray(start, start + spans[part]!.size).includes(HOLE)) continue
-      isSpoiled[row] = 1
-      const finding = `returned NaN or infinity in "${space.parts?.[part]?.name ?? 'observation'}", which the wrapper image does not read`
-      if (++spoiled >= MOST_SPOILED.episodes && spoiled > MOST_SPOILED.share * episodes)
-        throw new GrapevineError('observation', 'local', `The environment ${finding}, in ${spoiled} episodes; return finite numbers.`)
-      training.warn(`${finding}; it was read as 0`)
+      if (findings[row] !== undefined || !values.subarray(start, start + spans[part]!.size).includes(HOLE)) continue
+      findings[row] = `returned NaN or infinity in "${space.parts?.[part]?.name ?? 'observation'}", which the wrapper image does not read`
+      found?.(findings[row])
     }
   })
-  const step: typeof inner.step = (actions, out) => {
-    changes.step!(actions, out)
-    forEnded(out, (row) => {
-      isSpoiled[row] = 0
-      episodes++
-    })
+  return overlay(inner, {
+    ...changes,
+    reset(seed, observations) {
+      findings.length = 0
+      changes.reset!(seed, observations)
+    },
+    step(actions, out) {
+      changes.step!(actions, out)
+      forEnded(out, (row) => {
+        ended(row, findings[row])
+        findings[row] = undefined
+      })
+    },
+  })
+}
+
+/** In training, warns of each episode with a hole in one of the `parts`, and throws `observation` if such episodes are frequent. */
+export function refuseHoles(parts: readonly number[], inner: VectorEnvironment, { training }: WrapContext): Layer {
+  if (training === null) return { environment: inner }
+  let [episodes, spoiled] = [inner.count, 0]
+  const found = (finding: string): void => {
+    if (++spoiled >= MOST_SPOILED.episodes && spoiled > MOST_SPOILED.share * episodes)
+      throw new GrapevineError('observation', 'local', `The environment ${finding}, in ${spoiled} episodes; return finite numbers.`)
+    training.warn(`${finding}; it was read as 0`)
   }
-  return { environment: overlay(inner, { ...changes, step }) }
+  return { environment: watchHoles(parts, inner, { found, ended: () => episodes++ }) }
 }

@@ -56,9 +56,9 @@ export function partsWithHoles(space: BoxSpace): number[] {
   return spansOf(space).flatMap(({ rows }, part) => (!rows?.isSequence && hasSides(axesOf(space, part)) ? part : []))
 }
 
-/** Whether an index of a flat observation lies in one of the `partsWithHoles`. */
-export function holeTest(space: BoxSpace): (index: number) => boolean {
-  const spans = partsWithHoles(space).map((part) => spansOf(space)[part]!)
+/** Whether an index of a flat observation lies in one of the `partsWithHoles`, other than the `strict` ones. */
+export function holeTest(space: BoxSpace, strict: readonly number[] = []): (index: number) => boolean {
+  const spans = partsWithHoles(space).flatMap((part) => (strict.includes(part) ? [] : spansOf(space)[part]!))
   return (index) => spans.some(({ from, size }) => index >= from && index < from + size)
 }
 

@@ -15,7 +15,7 @@ import { asOnlyPart, markCriticOnly } from './critic-only.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { penaliseFaults } from './fault-penalty.ts'
 import { asGrid } from './grid.ts'
-import { unmendedParts, watchHoles } from './holes.ts'
+import { refuseHoles, unmendedParts } from './holes.ts'
 import { asImage } from './image.ts'
 import { appendLastAction } from './last-action.ts'
 import { type FaultAccount, type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
@@ -179,7 +179,7 @@ function layersOf(
   const own = [...(taskReward ? [reportTaskRewards] : []), ...(finalInfo ? [penaliseFaults] : [])].map((wrap) => ({ wrap, options: {} }))
   layers.splice(uses.findIndex(({ id }) => id === 'screenOutliers') + 1, 0, ...own)
   const unmended = unmendedParts(observationSpace, uses)
-  if (unmended.length > 0) layers.unshift({ wrap: (inner, _, context) => watchHoles(unmended, inner, context), options: {} })
+  if (unmended.length > 0) layers.unshift({ wrap: (inner, _, context) => refuseHoles(unmended, inner, context), options: {} })
   return layers
 }
 

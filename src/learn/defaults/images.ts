@@ -64,41 +64,47 @@ interface Part {
   readonly dimensions: number
 }
 
-function isImage({ axes, array, pixels, isWindow, dimensions }: Part, actions: Space, layout: ObservationLayout | undefined): boolean {
-  const { height, width, channels } = axes
-  const side = Math.min(height, width)
-  const isDeclared = array.isImage || (dimensions > 3 && side >= PICTURE_SIDE_MIN && array.low === 0 && array.high === BYTE_MAX)
+function isImage(part: Part, actions: Space, layout: ObservationLayout | undefined): boolean {
+  const { array, pixels, dimensions } = part
+  const side = Math.min(array.height, array.width)
   if (layout === 'image') return true
   const isOverruled = layout === 'flat' || (layout === 'grid' && dimensions <= 3) || (layout === 'table' && dimensions === 2)
   if (!array.isImage && (isOverruled || side < PICTURE_SIDE_MIN)) return false
-  const hasFrameChannels = dimensions > 3 || channels / (pixels?.frames ?? 1) <= FRAME_CHANNELS_MAX
-  if (isDeclared ? isSpatial(array) && hasCodes(array) : isBoardSized(array)) {
+  const isDeclared = array.isImage || (dimensions > 3 && array.low === 0 && array.high === BYTE_MAX)
+  const areCodes = pixels?.isWhole === true && hasCodes(array)
+  if (pixels !== undefined && (isDeclared ? areCodes && isSpatial(array) : isBoardSized(array))) {
     // A thing on a board fills one cell, and a thing in an image covers several pixels.
-    const hasThings =
-      pixels !== undefined && pixels.movingLikeness >= LEAST_LIKENESS.board && (pixels.isBinary || !hasWholeCodes(array, pixels))
-    return hasThings && hasFrameChannels && side >= LEAST_SIDE.doubtful
+    const hasThings = pixels.movingLikeness >= LEAST_LIKENESS.board && (pixels.isBinary || !areCodes)
+    return hasThings && hasFrameChannels(part) && side >= LEAST_SIDE.doubtful
   }
-  // Unmeasured bytes keep the wrapper scalePictures.
-  if (isDeclared) return pixels !== undefined || !array.isImage
-  const isLarge = Math.max(height, width) > GRID_SIDE_MAX
-  const mayBeRows = dimensions === 2 && (linesUp(actions, height) || Number.isNaN(array.low) || Number.isNaN(array.high))
-  const isConvolved = !mayBeRows && (dimensions > 2 || isSpatial(array))
-  const isHuge = height * width * channels > NORMALISER_VALUES_MAX
-  const isCameraSized = isLarge && side >= GRID_SIDE_MAX && !mayBeRows && (isSpatial(array) || isHuge)
-  if (pixels === undefined) return isCameraSized && hasFrameChannels && (isHuge || Number.isFinite(array.high - array.low))
-  if (!hasFrameChannels && !isHuge) return false
-  if ((isCameraSized && !array.hasFewValues) || (isLarge && side >= LEAST_SIDE.window && !mayBeRows && pixels.isPlain)) return true
-  const leastSide = isWindow && !isSpatial(array) ? LEAST_SIDE.window : isSpatial(array) ? PICTURE_SIDE_MIN : LEAST_SIDE.doubtful
-  return side >= leastSide && pixels.likeness >= LEAST_LIKENESS[isConvolved && !array.hasFewValues ? 'spatial' : 'other']
+  // An unmeasured image of bytes keeps the wrapper scalePictures.
+  return isDeclared ? pixels !== undefined || !array.isImage : looksLikeImage(part, actions)
+}
+
+/** Decides for a part that declares no image and is no small board. */
+function looksLikeImage(part: Part, actions: Space): boolean {
+  const { axes, array, pixels, isWindow, dimensions } = part
+  const { height, width, low, high, hasFewValues } = array
+  const side = Math.min(height, width)
+  const mayBeRows = dimensions === 2 && (linesUp(actions, height) || Number.isNaN(low) || Number.isNaN(high))
+  const isLarge = Math.max(height, width) > GRID_SIDE_MAX && !mayBeRows
+  // No normaliser could scale so many values.
+  const isHuge = height * width * axes.channels > NORMALISER_VALUES_MAX
+  if (!hasFrameChannels(part) && !isHuge) return false
+  const isCameraSized = isLarge && side >= GRID_SIDE_MAX && (isSpatial(array) || isHuge)
+  if (pixels === undefined) return isCameraSized && (isHuge || Number.isFinite(high - low))
+  if ((isCameraSized && !hasFewValues) || (isLarge && side >= LEAST_SIDE.window && pixels.isPlain)) return true
+  const leastSide = isSpatial(array) ? PICTURE_SIDE_MIN : LEAST_SIDE[isWindow ? 'window' : 'doubtful']
+  const isLikely = !mayBeRows && !hasFewValues && (dimensions > 2 || isSpatial(array))
+  return side >= leastSide && pixels.likeness >= LEAST_LIKENESS[isLikely ? 'spatial' : 'other']
+}
+
+function hasFrameChannels({ axes, pixels, dimensions }: Part): boolean {
+  return dimensions > 3 || axes.channels / (pixels?.frames ?? 1) <= FRAME_CHANNELS_MAX
 }
 
 function isBoardSized({ height, width, hasFewValues }: Candidate): boolean {
   return hasFewValues && Math.max(height, width) <= GRID_SIDE_MAX
-}
-
-/** Whether the values count kinds of cells, and are not a few shades between 0 and 1. */
-function hasWholeCodes(array: Candidate, { isWhole }: Pixels): boolean {
-  return isWhole && hasCodes(array)
 }
 
 function wrapperFor(

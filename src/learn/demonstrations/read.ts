@@ -33,6 +33,8 @@ export interface Spaces {
   readonly timeLimit?: number | null
   /** What the environment subtracts from its observations. A file has the values from before that. */
   readonly offsets?: Offsets
+  /** The parts that may not have holes although their shape would allow that, because they are no images. */
+  readonly finiteParts?: readonly number[]
 }
 
 const MASKS = ['action_masks', 'observations/action_mask']
@@ -68,7 +70,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, observationBytes
   const bytes = (table.steps + table.spans.length) * observationBytes
   if (bytes > MAX_INPUT_BYTES)
     throw new Error(`the observations take ${byteSize(bytes)}, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`)
-  const observe = lessOffsets(table.writer('observations', seen, 'state', holeTest(spaces.observationSpace)), spaces)
+  const observe = lessOffsets(table.writer('observations', seen, 'state', holeTest(spaces.observationSpace, spaces.finiteParts)), spaces)
   const act = table.writer('actions', acted, 'step')
   const reward = arrays.has('rewards') ? table.writer('rewards', [{ path: '', shape: [] }], 'step') : null
   const maskName = masked ? MASKS.find((name) => arrays.has(name)) : undefined

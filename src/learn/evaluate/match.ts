@@ -10,6 +10,7 @@ import { hashed } from '../../envs/module/repeats.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
+import { unmendedParts, watchHoles } from '../../envs/wrappers/holes.ts'
 import { changingObservations, overlay } from '../../envs/wrappers/layer.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -49,12 +50,20 @@ export function playedVector(
   let isLimited: boolean | undefined
   const hasTimeLimit = () => (isLimited ??= limitsEpisodes(environment))
   const { rests, faults, sharesSeed } = inner
-  const own = { hasTimeLimit, rests, faults, sharesSeed, hasFailed: (row: number) => hasFaultMark(inner.finalInfo?.(row)) }
+  const hadHoles = new Uint8Array(inner.count)
+  const hasFailed = (row: number) => hadHoles[row] === 1 || hasFaultMark(inner.finalInfo?.(row))
+  const own = { hasTimeLimit, rests, faults, sharesSeed, hasFailed }
+  const ended = (row: number, finding: string | undefined): void => {
+    hadHoles[row] = Number(finding !== undefined)
+    if (finding !== undefined) faults?.tell(`The environment ${finding}.`)
+  }
+  const wrapped = (seen: VectorEnvironment) =>
+    wrapFor(network.input, disturbed(watchHoles(unmendedParts(seen.observationSpace, wrappers), seen, { ended })), wrappers)
   try {
     const tracer = inner.movers === undefined && new Tracer(inner)
-    if (tracer) return { ...wrapFor(network.input, disturbed(tracer.environment), wrappers), tracer, ...own }
+    if (tracer) return { ...wrapped(tracer.environment), tracer, ...own }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
-    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, ...own }
+    return { ...wrapped(match.game), match, ...own }
   } catch (error) {
     inner.close()
     throw error

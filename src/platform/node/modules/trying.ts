@@ -18,6 +18,8 @@ import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
 import type { VectorBuffers } from '../../../envs/types.ts'
+import { imageOf } from '../../../envs/wrappers/image.ts'
+import { holesProblem, imagesIn } from '../../../learn/defaults/images.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import type { Preflight, Stage } from '../threads/preflight-protocol.ts'
@@ -95,7 +97,12 @@ export function examine(id: string, trying: Trying, instances: number): Prefligh
   const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
   const isMove = sourceOf(id).inPython && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
-  const problems = found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]
+  const images = imagesIn(observationSpace, actionSpace, seen.contents)
+  const problems = [
+    ...(found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]),
+    ...[holesProblem(observationSpace, seen.contents, images) ?? []].flat(),
+  ]
+  const read = images.reduce((space, image) => imageOf(space, image.options).space, observationSpace)
   const { maxEpisodeSteps } = { maxEpisodeSteps: findEnvironment(id, options).maxEpisodeSteps, ...options } as {
     maxEpisodeSteps: number | null
   }
@@ -119,7 +126,7 @@ export function examine(id: string, trying: Trying, instances: number): Prefligh
     ...(findEnvironment(id, options).isRemote && { isRemote: true }),
     ...(sample.handovers === undefined ? {} : { players: 2 }),
     seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
-    advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
+    advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace: read, maxEpisodeSteps, stepMs }), ...uncovered(path)],
   }
 }
 
