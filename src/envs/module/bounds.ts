@@ -26,7 +26,9 @@ export function worstOutside(space: BoxSpace, observation: Float32Array, worst: 
   let [element, most] = [-1, worst?.excess ?? 0]
   const isPadding = paddingIn(space, observation)
   for (let i = 0; i < observation.length; i++) {
-    const [value, low, high] = [observation[i]!, space.low[i]!, space.high[i]!]
+    const value = observation[i]!
+    const low = space.low[i]!
+    const high = space.high[i]!
     if (!(value < low || value > high) || isPadding(i)) continue
     const bound = value < low ? low : high
     const width = high > low && Number.isFinite(high - low) ? high - low : Math.max(1, Math.abs(bound))
