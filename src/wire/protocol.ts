@@ -5,7 +5,7 @@
  */
 
 /** [major, minor] of the wire formats and of the manifest. */
-export const PROTOCOL_VERSION: readonly [number, number] = [2, 0]
+export const PROTOCOL_VERSION: readonly [number, number] = [2, 1]
 
 /**
  * The agent version for libp2p's identify protocol. A peer whose agent version does not begin with `grapevine/` belongs to another network.
