@@ -13,6 +13,7 @@ import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { momentsOf, resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_ROLLOUT_STEPS } from './limits.ts'
+import { isConvolutional } from './networks/pictures.ts'
 import { sequencesOf } from './networks/tables.ts'
 import { replayBytes, requireReplayFits } from './replay/size.ts'
 
@@ -146,10 +147,13 @@ export function footprint(
     ...rowLayers(network, Math.min(rows, LEAST_ROW_SAMPLES), false),
     ...(network.critics === null ? [] : rowLayers(network.critics, isWhole ? rows : Math.min(rows, LEAST_ROW_SAMPLES), isWhole)),
   ]
+  // An on-policy algorithm with minibatches keeps a camera's frames as they came. The others give their network a whole rollout of floats.
+  const keepsFrames = !isOffPolicy && batchSize !== undefined && isConvolutional(learner.network)
+  const stepBytes = (keepsFrames && learner.algorithm.observationBytes) || inputSize * FLOAT_BYTES
   const rollout = {
     what: `${rollouts === 1 ? 'a rollout' : `${rollouts} rollouts`} of ${counted(steps)} steps`,
     smaller: orRows('environments or rolloutLength'),
-    bytes: rollouts * ((steps + 2 * environments) * inputSize + steps * STEP_FLOATS) * FLOAT_BYTES,
+    bytes: rollouts * (steps * stepBytes + (2 * environments * inputSize + steps * STEP_FLOATS) * FLOAT_BYTES),
   }
   if (!isOffPolicy) return { inEngine, beside: [rollout] }
   const stored = {

@@ -75,8 +75,10 @@ export function planTask(task: Task): TaskPlan {
   const read = readsTables(task) ? seen.observationSpace : withoutTables(seen.observationSpace)
   const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
   requireSuitedSpaces(task, wrapped)
+  const observationBytes = observationBytesOf(task, seen.observationSpace, wrappers)
+  const storedBytes = observationBytes ?? seen.observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
   const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-  const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, marked.observationSpace, wrappers) : null
+  const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, marked.observationSpace, wrappers, storedBytes) : null
   const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
   const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
   const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
@@ -85,8 +87,6 @@ export function planTask(task: Task): TaskPlan {
   requireAsymmetric(task, network, seen.observationSpace)
   requireLayout(task, network, wrappers)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
-  const observationBytes = observationBytesOf(task, seen.observationSpace, wrappers)
-  const storedBytes = observationBytes ?? seen.observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped, storedBytes)
   const unfitted = tuned
     ? withEntryReplay(hyperparameters, task, storedBytes)
@@ -130,6 +130,7 @@ function fittedTo(
   { observationSpace: space, actionSpace, count: agents }: VectorEnvironment,
   raw: BoxSpace,
   wrappers: readonly WrapperUse[],
+  storedBytes: number,
 ): ReturnType<typeof fittedPreset> {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
   // A three-dimensional observation that no convolution reads counts as a vector.
@@ -143,6 +144,7 @@ function fittedTo(
   const widened = { ...general, hyperparameters: { ...general.hyperparameters, ...(environments && { environments }) } }
   const fitted = fittedPreset(widened, {
     observationSpace,
+    storedBytes,
     isFlags,
     isNormalised,
     actionSpace,

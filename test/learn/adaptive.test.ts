@@ -14,6 +14,7 @@ import { smoothAmounts } from '../../src/learn/maths/amounts.ts'
 const ROBOT = {
   observationSpace: boxSpace([17], -10, 10),
   actionSpace: boxSpace([6], -1, 1),
+  storedBytes: 68,
   isFlags: false,
   isNormalised: true,
   policyLag: 0,

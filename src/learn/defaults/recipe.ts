@@ -10,7 +10,6 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import { storesFrames } from '../collect/observation-rows.ts'
-import { storeBytes } from '../frames/layout.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
@@ -27,6 +26,8 @@ export interface Situation {
   readonly isFlags: boolean
   /** Whether observations are normalised. */
   readonly isNormalised: boolean
+  /** The memory of one observation in a store of frames. */
+  readonly storedBytes: number
   readonly policyLag: number
   /** Whether the run starts from a trained or cloned policy. */
   readonly isPretrained?: boolean
@@ -223,10 +224,10 @@ function sizingOf({ observationSpace, given }: Situation): Sizing {
 }
 
 /** The `rolloutLength` and `batchSize` that are written into the run's manifest. */
-function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
+function statedSizes(sizing: Sizing, usual: Values, { observationSpace, storedBytes, agents, budget, given }: Situation): Values {
   const rows = agents * Number(given.environments ?? usual.environments)
   const floatBytes = observationSpace.low.byteLength
-  const keptBytes = storesFrames(observationSpace) ? storeBytes(observationSpace, 1) : floatBytes
+  const keptBytes = storesFrames(observationSpace) ? storedBytes : floatBytes
   const most = {
     fragment: Math.min(fragmentInMemory(keptBytes, rows), Number(given.rolloutLength ?? MOST_STEPS)),
     // The network reads a minibatch as floats, however the rollout keeps it.
