@@ -51,21 +51,24 @@ const withoutOtherKeys: Plugin = {
   },
 }
 
-/** Leaves out libp2p's most detailed debug messages. A call that is marked as pure is dropped, and its arguments are still evaluated. */
-const withoutTraces: Plugin = {
-  name: 'without-traces',
+/** Leaves out libp2p's debug messages, but not its errors. A call that is marked as pure is dropped, and its arguments are still evaluated. */
+const withoutDebugMessages: Plugin = {
+  name: 'without-debug-messages',
   setup(bundler) {
-    bundler.onLoad({ filter: /node_modules.@?libp2p.*\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/^\s*(?=this\.log\.trace\()/gm, '$&/* @__PURE__ */ '),
+    bundler.onLoad({ filter: /node_modules.(@chainsafe.|@)?libp2p.*\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/^\s*(?=(\w+\.)?log(\.trace)?\()/gm, '$&/* @__PURE__ */ '),
     }))
   },
 }
 
-/** Only the catalogue gets the substitute, which itself imports the real module on demand. */
-const physicsOnDemand: Plugin = {
-  name: 'physics-on-demand',
+/** Only the catalogue and MinAtar's specs get the substitute, which itself imports the real modules on demand. */
+const environmentsOnDemand: Plugin = {
+  name: 'environments-on-demand',
   setup(bundler) {
-    bundler.onResolve({ filter: /^\.\/lander\/lander\.ts$/ }, () => ({ path: standIn('lander.ts') }))
+    bundler.onResolve({ filter: /^\.\/lander\/lander\.ts$/ }, () => ({ path: standIn('on-demand.ts') }))
+    bundler.onResolve({ filter: /^\.\/games\.ts$/ }, ({ resolveDir }) =>
+      resolveDir.endsWith('minatar') ? { path: standIn('on-demand.ts') } : undefined,
+    )
   },
 }
 
@@ -87,7 +90,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys, withoutTraces, physicsOnDemand],
+  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys, withoutDebugMessages, environmentsOnDemand],
   metafile: true,
   logLevel: 'warning',
 })

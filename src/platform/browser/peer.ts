@@ -43,8 +43,8 @@ import type { Beginning, FromPeer, LinkResult, LinkSignal, ToPeer } from './mess
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
-import { loadPhysics } from './substitutes/lander.ts'
 import { setDialledRun } from './substitutes/network/transport.ts'
+import { loadEnvironment } from './substitutes/on-demand.ts'
 import { TimeShare } from './time-share.ts'
 
 /** The folder of a tab's checkpoints, named as in a daemon's data folder. */
@@ -115,7 +115,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     log: console as Log,
     storage,
     workers: inlineWorkers(clock, pace, makeCore),
-    withEnvironment: (own, { environment }) => loadPhysics(environment.id).then(() => own),
+    withEnvironment: (own, { environment }) => loadEnvironment(environment.id).then(() => own),
   }
   await network.start(signal)
   const kept = (await storage.list(CHECKPOINTS)).length > 0
