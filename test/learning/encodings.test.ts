@@ -32,7 +32,11 @@ const ENCODINGS: Record<string, Encoding> = {
   '0 to 1 in a space of 0 to 255': byPixel(255, (light) => light),
   'millimetres with holes of 0': byPixel(65_535, (light, random) => (random() < 0.03 ? 0 : Math.round(4_000 - 1_500 * light))),
   'metres with holes of infinity': byPixel(Infinity, (light, random) => (random() < 0.03 ? Infinity : 4 - 1.5 * light)),
-  'an alpha channel': { shape: [SIDE, SIDE, 4], high: 255, encode: (frames) => bytes(frames[3]!).flatMap((grey) => [grey, grey, grey, 255]) },
+  'an alpha channel': {
+    shape: [SIDE, SIDE, 4],
+    high: 255,
+    encode: (frames) => bytes(frames[3]!).flatMap((grey) => [grey, grey, grey, 255]),
+  },
   'channels first': { shape: [3, SIDE, SIDE], high: 255, encode: (frames) => thrice(bytes(frames[3]!)) },
   'stacked by the environment': {
     shape: [4, SIDE, SIDE, 3],
