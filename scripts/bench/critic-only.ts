@@ -24,7 +24,12 @@ type RobotRun = Run<'algo' | 'steps' | 'flags'>
 
 async function measure({ algo, steps, seed, flags }: RobotRun): Promise<Result> {
   registerEnv(id, make)
-  const set = [`horizonSteps=${steps}`, 'frameStack=4', 'actionHistory=0', ...Object.entries(flags).map((pair) => pair.join('=').replace(/^set\./, ''))]
+  const set = [
+    `horizonSteps=${steps}`,
+    'frameStack=4',
+    'actionHistory=0',
+    ...Object.entries(flags).map((pair) => pair.join('=').replace(/^set\./, '')),
+  ]
   const start = { command: 'start', addresses: [], file: null, modules: [], randomSeed: 0 } as const
   const peer = await withSurvey(resolveSettings({ ...start, flags: { env: id, algo, seed, set, until: `steps=${steps}` } }))
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'bench')

@@ -92,6 +92,7 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say, isC
     hasSeveral: instancesHere > 1 || !given.includes('environments'),
     depth: settings.deterministic ? 'thorough' : 'brief',
     seeksDelay: !settings.initFrom && followsDelay(newRun),
+    criticOnly: newRun.criticOnly,
     // A bare Gymnasium id has no code or files of the user's, so its sample can wait until training has begun.
     isCompared: isCompared && (module !== undefined || !bundled),
   } as const

@@ -14,7 +14,9 @@ type Acting = { act(observation: never, options: typeof GREEDY): unknown }
 
 function assertIgnoresState(policy: Acting): void {
   const seen = observationAt(SEEN, 1) as object
-  const [without, ...others] = [seen, observationAt(ALL, 1), { ...seen, state: Number.NaN }].map((given) => policy.act(given as never, GREEDY))
+  const [without, ...others] = [seen, observationAt(ALL, 1), { ...seen, state: Number.NaN }].map((given) =>
+    policy.act(given as never, GREEDY),
+  )
   assert.deepEqual(others, [without, without])
 }
 
@@ -39,7 +41,15 @@ for (const [title, way] of Object.entries({
   "SAC's shared replay": { algo: 'sac', shareExperience: 'all', learningStarts: 50, batchSize: 16 },
 } as const))
   test(`${title} trains with them`, async () => {
-    const { policy } = await simulate({ env: make, envKwargs: { keys: ALL }, criticOnly: 'state', nodes: 2, steps: 200, layers: [8], ...way })
+    const { policy } = await simulate({
+      env: make,
+      envKwargs: { keys: ALL },
+      criticOnly: 'state',
+      nodes: 2,
+      steps: 200,
+      layers: [8],
+      ...way,
+    })
     assert.ok(policy.facts.version > 0)
     assertIgnoresState(policy)
   })

@@ -26,7 +26,7 @@ const SLOW = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_0
 /** Flags and names of `--set` whose absence no value stands for. The `network` of `--set` covers `layers` and `convolutions`. */
 const WITHOUT_DEFAULT =
   `accept expect init-from demonstrations rendezvous hosts requirements include exclude announce metrics nice network swarm-key allow max-memory until threshold
-  eval-every program trialEpisodes layers criticLayers normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond
+  eval-every program trialEpisodes layers criticLayers criticOnly normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond
   horizonSeconds planned-peers local-peers eval-env maxRows observationLayout usual-period run-options run-single index-group env-vars
   baseline`.split(/\s+/)
 

@@ -7,6 +7,8 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { UsedFiles } from '../files/used.ts'
+import { OFFSETS } from '../fit/offsets.ts'
+import { PARTS_LEFT_OUT } from '../fit/order.ts'
 import { unplayedText } from '../sample/texts.ts'
 import { type PlayApart, type Recorded, recordSample } from '../sample/trials.ts'
 import { DELAY_STEPS } from './delay.ts'
@@ -35,7 +37,9 @@ export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal
   // Episodes that differ in one action show how long the environment hides it.
   how.doing?.('a few short episodes show how soon an action takes effect')
   if (found.sharing === 'shared') await stage.clear()
-  const delay = await stage.delay(addedOptions(found)).catch(() => 0)
+  // The offsets count the inputs of the whole observation.
+  const ofActor = how.criticOnly?.length ? { [PARTS_LEFT_OUT]: how.criticOnly.map((key) => `observation.${key}`), [OFFSETS]: [] } : {}
+  const delay = await stage.delay({ ...addedOptions(found), ...ofActor }).catch(() => 0)
   return delay > 0 ? { ...found, delay } : found
 }
 

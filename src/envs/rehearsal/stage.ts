@@ -26,6 +26,8 @@ export interface Rehearsing {
   readonly canIsolate: boolean
   /** Whether to look for a hidden delay of the actions. */
   readonly seeksDelay?: boolean | undefined
+  /** The keys of the observation that only the critics read. An action that shows in them alone is still hidden. */
+  readonly criticOnly?: readonly string[] | undefined
   /** Set if other peers will compare their environment with this one. The rehearsal then finds its files and its sample too. */
   readonly forPeers?: {
     /** Why the environment may get no actions for a sample, as a clause, or null if it may. */

@@ -29,7 +29,7 @@ export interface Rehearsed {
   readonly module?: OwnModule | undefined
 }
 
-interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing' | 'seeksDelay'> {
+interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing' | 'seeksDelay' | 'criticOnly'> {
   /** Whether other peers will compare their environment with this one. */
   readonly isCompared?: boolean | undefined
   /** With how many other hash seeds Python repeats the sample. The default is 1. */

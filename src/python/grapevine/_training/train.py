@@ -115,7 +115,7 @@ def train(
         environment that has worked and then keeps failing is waited for, up to 15 minutes
     verbose: show the progress bar and the dashboard's link
     settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
-        of `grapevine start` (`cores=4`, `init_from="run"`, `metrics="tensorboard"`)
+        of `grapevine start` (`cores=4`, `init_from="run"`, `metrics="tensorboard"`). `critic_only=["state"]` names keys that the policy does not need
 
     Raises TypeError or ValueError for a wrong call, and TrainingError where the environment, a host or the run fails.
     """
