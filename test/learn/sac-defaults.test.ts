@@ -44,6 +44,30 @@ test('SAC sees as many of its last actions as the environment hides, unless the 
     assert.equal(await historyOf(pipe(7), flags), 0)
 })
 
+test('an action that only the critics see at once is hidden from the actor', async () => {
+  const one = { kind: 'box', shape: [1], low: -1, high: 1 } as const
+  registerEnv('Toy/SacQueue', () => {
+    let queue = [0]
+    const look = () => ({ sensor: [queue.at(-4) ?? 0], state: [queue.at(-1)!] })
+    return {
+      observationSpace: { kind: 'dict', spaces: { sensor: one, state: one } },
+      actionSpace: one,
+      reset() {
+        queue = [0]
+        return { observation: look() }
+      },
+      step: (action: Float32Array) => ({
+        reward: queue.push(action[0]!),
+        observation: look(),
+        terminated: queue.length > 20,
+        truncated: false,
+      }),
+    }
+  })
+  const withSets = (set: string[]) => historyOf(pipe(0), { env: 'Toy/SacQueue', set })
+  assert.deepEqual([await withSets([]), await withSets(['criticOnly=state'])], [0, 3])
+})
+
 test('a policy stays a function of its observation if actions show at once, never show, or only seem to show through noise', async () => {
   const bandit = (random: Random): Episode => ({ look: () => [random()], act: (action) => action })
   let episodes = 0
