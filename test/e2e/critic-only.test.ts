@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { registerEnv } from '../../src/envs/registry.ts'
 import { loadPolicy, simulate, train } from '../../src/index.ts'
+import { startLearnerThread } from '../../src/platform/node/learner/learner-thread.ts'
+import { inShards, settingsOfFlags } from '../support/machine.ts'
 import { make, observationAt } from '../support/privileged.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
@@ -53,6 +56,21 @@ for (const [title, way] of Object.entries({
     assert.ok(policy.facts.version > 0)
     assertIgnoresState(policy)
   })
+
+test("in two shards, the critic's weights for them are trained", async (context) => {
+  registerEnv('privileged-v0', make)
+  const set = ['criticOnly=state', 'layers=8', 'environments=2', 'horizonSteps=1000']
+  const settings = { ...settingsOfFlags({ env: 'privileged-v0', algo: 'ppo', set }), modules: [{ file: FILE, version: '1' }] }
+  const learner = await startLearnerThread(inShards({ ...settings, untilSteps: 1 }, 2))
+  context.after(() => learner.stop())
+  const { offset, length, shape } = learner.describe().slices.find(({ name }) => name === 'value/dense1/kernel')!
+  assert.deepEqual(shape, [5, 8])
+  const lastRow = async () => (await learner.snapshot()).parameters.slice(offset + length - 8, offset + length)
+  const before = await lastRow()
+  await learner.run()
+  await learner.reach(Number.MAX_SAFE_INTEGER)
+  assert.notDeepEqual(await lastRow(), before)
+})
 
 test('DQN is refused', async () => {
   const env = () => ({ ...make(), actionSpace: { kind: 'discrete', n: 2 } as const, step: () => make().step([0]) })

@@ -207,7 +207,7 @@ function tuned(weights: InitialWeights, task: Task): Run & { readonly left: read
     criticOnlyParts(wrappers).map(({ name }) => name),
     task.criticOnly,
   )
-  return { network, wrappers, environment, parameters, normalisers: normalisers as Run['normalisers'], left }
+  return { network, wrappers, environment, parameters: parameters.slice(), normalisers: normalisers as Run['normalisers'], left }
 }
 
 const TUNED: readonly (readonly [keys: string, criticOnly: string, nowKeys: string, nowCriticOnly: string, settings?: Partial<Task>])[] = [

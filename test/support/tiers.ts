@@ -87,6 +87,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'long/',
     'cli/runs',
     'gradients/oracle',
+    'engines/critic-only',
     'engines/tables',
     'learn/resume',
     'peer/ranking',
