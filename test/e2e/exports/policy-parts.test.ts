@@ -63,7 +63,7 @@ test('its file and its ONNX graph say what happens to an observation, and to an 
   const forward = new ForwardPass(facts, parameters)
   // The same observations, as the environment gives them.
   const plain = makeVectorEnv(ID, 1)
-  const [size, wide] = [68, 3 + 256 + 1]
+  const [size, wide] = [68, 4 * 68]
   const out = (length: number) => ({
     ...{ observations: new Float32Array(length), finalObservations: new Float32Array(length) },
     ...{ rewards: new Float32Array(1), terminated: new Uint8Array(1), truncated: new Uint8Array(1) },
@@ -81,9 +81,9 @@ test('its file and its ONNX graph say what happens to an observation, and to an 
     frames.push(raw.observations.slice())
     const last = [3, 2, 1, 0].map((age) => frames[Math.max(frames.length - 1 - age, 0)]!)
     const stacked = Float32Array.from([
-      ...raw.observations.subarray(0, 3),
+      ...last.flatMap((frame) => [...frame.subarray(0, 3)]),
       ...Array.from({ length: 64 }, (_, i) => last.map((frame) => frame[3 + i]!)).flat(),
-      raw.observations[67]!,
+      ...last.map((frame) => frame[67]!),
     ])
     const graph = await runOnnx(encodeOnnx({ facts, parameters }), network, stacked)
     assertClose(graph.mean!.data as Float32Array, [...mean], 1e-4, 1e-4)
