@@ -44,7 +44,9 @@ export function imagesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: O
     const axes = shape.length < 2 || rows?.isSequence ? null : imageAxes(shape, kind === 'picture')
     if (axes === null) return []
     const array = { ...candidateOf(space, seen, part), height: axes.height, width: axes.width }
-    return { part, axes, array, pixels: seen[part]?.pixels, isWindow: seen[part]?.isWindow === true, dimensions: shape.length }
+    // A scene that moves by one pixel in each step shifts like a window over a time series, but only a camera has holes.
+    const isWindow = seen[part]?.isWindow === true && !seen[part].hasHoles
+    return { part, axes, array, pixels: seen[part]?.pixels, isWindow, dimensions: shape.length }
   })
   const images = parts.filter((part) => isImage(part, actions, layout))
   const boards = parts.filter((part) => !images.includes(part) && isBoardSized(part.array))
