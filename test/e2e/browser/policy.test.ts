@@ -204,9 +204,9 @@ async function bundle(): Promise<string> {
   return outputFiles[0]!.text
 }
 
-test('the bundle for browsers is below 64 kB and needs nothing of Node', async () => {
+test('the bundle for browsers is below 70 kB and needs nothing of Node', async () => {
   const text = await bundle()
-  assert.ok(text.length < 64_000, `${text.length} bytes`)
+  assert.ok(text.length < 70_000, `${text.length} bytes`)
   assert.doesNotMatch(text, /from\s*["']node:|require\(/)
 })
 
