@@ -9,7 +9,7 @@ import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
-import type { Contents } from './module/contents.ts'
+import type { Contents } from './module/content-types.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
 

@@ -5,8 +5,8 @@
 
 import { inOrderOf } from '../../envs/fit/spaces.ts'
 import { hasIndex } from '../../envs/indexed.ts'
+import { actorSpaces } from '../../learn/networks/actor-alone.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
-import { actorSpaces } from '../../policies/actor-alone.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { hasEvalEnv } from '../../settings/eval-env.ts'
 import type { PeerSettings } from '../../settings/settings.ts'

@@ -4,7 +4,13 @@
  */
 import type { LayerSpec } from '../../ports/model.ts'
 import type { Layer } from './layers.ts'
-import type { NetworkLayout } from './layout.ts'
+
+/** What `encoderAt` needs of the actor's layout. */
+interface Actor {
+  readonly parts: readonly { readonly offset: number; readonly size: number; readonly layers: readonly Layer[] }[]
+  readonly torso: readonly Layer[]
+  readonly inputSize: number
+}
 
 /** The number of layers that encode the image in a torso that reads one: the convolutions, a dense layer and its layer normalisation. */
 export function encoderLength(torso: readonly Pick<LayerSpec, 'kind'>[]): number {
@@ -14,7 +20,7 @@ export function encoderLength(torso: readonly Pick<LayerSpec, 'kind'>[]): number
 }
 
 /** The actor's layers for the `size` floats of the observation from `offset` on. Empty if the actor has no layers for just those. */
-export function encoderAt({ parts, torso, inputSize }: NetworkLayout, offset: number, size: number): readonly Layer[] {
+export function encoderAt({ parts, torso, inputSize }: Actor, offset: number, size: number): readonly Layer[] {
   if (parts.length === 0) return size === inputSize ? torso.slice(0, encoderLength(torso)) : []
   return parts.find((part) => part.offset === offset && part.size === size)?.layers ?? []
 }

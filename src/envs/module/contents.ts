@@ -5,21 +5,9 @@
 import { HOLE, PICTURE_SIDE_MIN } from '../limits.ts'
 import type { BoxSpace, VectorBuffers } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
-import { type ImageAxes, imageAxes, MEASURED_OBSERVATIONS, type Pixels, PixelWatch } from './pixels.ts'
-import { type RowFindings, RowWatch } from './rows.ts'
-
-export interface Contents extends RowFindings {
-  /** True if the part has at most FEW_VALUES distinct values, like the cells of a board. */
-  readonly hasFewValues: boolean
-  /** The largest magnitude. */
-  readonly largest: number
-  /** For an image: true if consecutive frames of an episode are no more alike than any two frames. */
-  readonly hasUnrelatedFrames: boolean
-  /** Set if the part has a shape that an image could have. */
-  readonly pixels?: Pixels
-  /** Set if the environment returned values that are not finite. */
-  readonly hasHoles?: true
-}
+import type { Contents } from './content-types.ts'
+import { type ImageAxes, imageAxes, MEASURED_OBSERVATIONS, PixelWatch } from './pixels.ts'
+import { RowWatch } from './rows.ts'
 
 /** The number of observations examined. It is fixed so that the result does not depend on the machine's speed. */
 export const WATCHED_OBSERVATIONS = 64

@@ -6,6 +6,7 @@
 import { product } from '../../util/shapes.ts'
 import { HOLE } from '../limits.ts'
 import { type Channel, measureChannel, scalesOf } from './channels.ts'
+import type { Pixels } from './content-types.ts'
 import { imageShape } from './observing.ts'
 
 /** The number of observations that are measured. Even a slow environment plays these. */
@@ -27,28 +28,6 @@ export interface ImageAxes {
   readonly height: number
   readonly width: number
   readonly channels: number
-}
-
-export interface Pixels {
-  /** The frames that the environment has stacked, or 1. The lists below have one number for each channel of one frame. */
-  readonly frames: number
-  /** The options of the wrapper `image`. */
-  readonly centre: readonly number[]
-  readonly spread: readonly number[]
-  readonly fill: readonly number[]
-  /** The correlation of neighbouring values along both axes, in the channel where it is highest. */
-  readonly likeness: number
-  /**
-   * That correlation for what changes between observations, in the changing channel where it is lowest. It is 0 if nothing changes. In a
-   * single observation, anything may be what changes.
-   */
-  readonly movingLikeness: number
-  /** Whether nearly all values of each channel are one background value. */
-  readonly isPlain: boolean
-  /** Whether no channel has more than two values. */
-  readonly isBinary: boolean
-  /** Whether all values are integers. */
-  readonly isWhole: boolean
 }
 
 /** The axes of an image with the shape `axes`, or null if no image has that shape. */

@@ -3,13 +3,7 @@
  * the network reads that part as a table of rows (learn/defaults/shapes.ts).
  */
 import { RunningMoments } from '../wrappers/moments.ts'
-
-export interface RowFindings {
-  /** Set if the values of some column differ between the rows far more than they change over time within one row. */
-  readonly hasUnlikeRows?: true
-  /** Set if the rows, or the columns, shift by one position at each step, as in a sliding window over a time series. */
-  readonly isWindow?: true
-}
+import type { RowFindings } from './content-types.ts'
 
 /**
  * The rows count as unlike each other if a column's standard deviation over all rows is more than this many times its standard deviation

@@ -1,6 +1,6 @@
 /**
  * The wrapper `criticOnly` marks one part of an observation as an input of the critics alone, and changes no value. A trained policy is the
- * actor without those parts (policies/actor-alone.ts).
+ * actor without those parts (learn/networks/actor-alone.ts).
  */
 import { type Options, readOptions, wrongOption } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'

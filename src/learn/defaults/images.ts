@@ -3,7 +3,8 @@
  * remaining parts are tables, grids or vectors (shapes.ts). These pure functions never read the environment's name.
  */
 import { GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
-import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes, type Pixels } from '../../envs/module/pixels.ts'
+import type { Pixels } from '../../envs/module/content-types.ts'
+import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes } from '../../envs/module/pixels.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { unmendedParts } from '../../envs/wrappers/holes.ts'

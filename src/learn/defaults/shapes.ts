@@ -4,7 +4,7 @@
  */
 import { MAX_NETWORK_PARTS } from '../../engines/layout/limits.ts'
 import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
-import type { Contents } from '../../envs/module/contents.ts'
+import type { Contents } from '../../envs/module/content-types.ts'
 import { imageShape } from '../../envs/module/observing.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'

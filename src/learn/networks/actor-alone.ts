@@ -2,13 +2,13 @@
  * A policy whose critics read parts of their own (`criticOnly`) is the actor alone. It looks as if it had been trained without those parts,
  * so no loader or export knows of them. The actor's parameters and its observation statistics are the first of the run's.
  */
-import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
-import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
-import type { StatedEnvironment, StatedSpaces } from '../ports/files.ts'
-import type { NetworkSpec } from '../ports/model.ts'
-import type { Normaliser } from '../ports/replica.ts'
-import type { Architecture } from '../ports/tensors.ts'
-import { product } from '../util/shapes.ts'
+import { criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
+import { normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
+import type { Normaliser } from '../../ports/replica.ts'
+import type { Architecture } from '../../ports/tensors.ts'
+import { product } from '../../util/shapes.ts'
 
 interface Trained extends Pick<Architecture, 'network' | 'wrappers'> {
   readonly environment: StatedEnvironment
