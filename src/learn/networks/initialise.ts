@@ -24,7 +24,8 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
   const whole = layout(spec)
   const parameters = new Float32Array(whole.parameterCount)
   const fill = (layer: Layer, outputGain: number | null) => {
-    if (layer.kind !== 'conv' && layer.gain !== undefined) view(parameters, layer.gain).fill(layer.kind === 'layerNorm' ? layer.initialGain : 1)
+    if (layer.kind !== 'conv' && layer.gain !== undefined)
+      view(parameters, layer.gain).fill(layer.kind === 'layerNorm' ? layer.initialGain : 1)
     if (layer.kind === 'layerNorm') return
     const random = seededRandom(seed, 'weights', layer.kernel.name)
     const columns = layer.bias.length
