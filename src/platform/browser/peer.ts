@@ -173,7 +173,6 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   }
   /** Returns the policy in the file format of `grapevine export`. */
   const policy = async (): Promise<Uint8Array> => {
-    const { actorAlone } = await import('../../policies/actor-alone.ts')
     const { parameters, normalisers: all, version, steps } = await run.learner.snapshot()
     const { environment: stated, wrappers, algorithm, network: shape, normalisers } = actorAlone({ ...manifest, normalisers: all })
     const { returnMean } = run.learner.progress()
