@@ -3,7 +3,7 @@
  * observations, and forward and backward on the observations. Only the critics' loss trains it, and the target critics read its features
  * too. [DrQ-v2: Yarats et al. 2021, arXiv 2107.09645]
  */
-import type { Arena, Critics, Encoder, FeatureReader } from '../../../engines/engine.ts'
+import type { Arena, Encoder, FeatureReader } from '../../../engines/engine.ts'
 import type { ReplayBatch } from '../../replay/replay.ts'
 
 type Batch = Pick<ReplayBatch<Float32Array>, 'observations' | 'nextObservations' | 'rewards'>
@@ -39,12 +39,8 @@ export class BatchFeatures {
     if (observations.length > this.#batch.observations.length) reader.features.set(this.#next!, this.#current.length)
   }
 
-  /** Writes the encoder's part of `gradient`, after the backward pass of `critics`. */
-  backward(parameters: Arena, { featureGradient, normalisesBatches }: Critics, gradient: Arena): void {
-    const { length } = this.#current
-    // Batch normalisation also sends a gradient to the next observations' features. Without it, the encoder would be pushed to shift all
-    // features, which the normalisation undoes. Each observation resembles its next one, and takes that gradient to save a backward pass.
-    if (normalisesBatches) for (let i = 0; i < length; i++) featureGradient[i]! += featureGradient[length + i]!
-    this.#encoder.backward(parameters, this.#batch.observations, this.#batch.rewards.length, featureGradient, gradient)
+  /** Writes the encoder's part of `gradient`, after the backward pass of `critics`. The next observations' features count as constants. */
+  backward(parameters: Arena, critics: FeatureReader, gradient: Arena): void {
+    this.#encoder.backward(parameters, this.#batch.observations, this.#batch.rewards.length, critics.featureGradient, gradient)
   }
 }
