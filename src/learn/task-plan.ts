@@ -28,7 +28,7 @@ import { planWrappers, withGamma } from './defaults/wrappers.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
-import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
+import { hasPicture, isCamera, isConvolutional, withoutPictures } from './networks/pictures.ts'
 import { withoutTables } from './networks/tables.ts'
 import { forHindsight, hasPreset, networkFor, preset } from './presets.ts'
 import { fragmentInMemory } from './sizes/sizes.ts'
@@ -90,7 +90,7 @@ export function planTask(task: Task): TaskPlan {
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped, storedBytes)
   const unfitted = tuned
     ? withEntryReplay(hyperparameters, task, storedBytes)
-    : withSuitedRules(untunedValues, task, chosen, wrapped.actionSpace)
+    : withSuitedRules(untunedValues, task, chosen, wrapped)
   const values = fitted === null ? unfitted : fittedToNetwork(fitted.hyperparameters, network, task.given)
   return {
     ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
@@ -110,6 +110,12 @@ function requireSuitedSpaces(task: Task, wrapped: VectorEnvironment): void {
       'unsupported_space',
       'local',
       `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
+    )
+  if (Number(task.hyperparameters.imageShift) > 0 && !wrapped.observationSpace.parts?.some(isCamera))
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `${assignedName('imageShift')} is for camera images, and the network of this run reads none; leave it out.`,
     )
   const isCorrelated = task.given?.includes('noiseCorrelation') && Number(task.hyperparameters.noiseCorrelation) > 0
   if (isCorrelated && wrapped.actionSpace.kind === 'discrete')

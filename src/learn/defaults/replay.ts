@@ -1,10 +1,13 @@
 /** Fits the general presets of SAC and Ape-X to a run. */
-import type { Space } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/types.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'
+import { algorithmNamed } from '../algorithms/registry.ts'
+import { isCamera } from '../networks/pictures.ts'
 import type { Task } from '../task.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
+type Spaces = Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>
 
 /**
  * With more continuous actions than this, the noise is not correlated. Correlated noise drives a system far from its resting state. In few
@@ -18,8 +21,15 @@ const MOST_CORRELATED_ACTIONS = 8
  */
 const CORRELATED_SHARE = 2
 
-/** Lowers or turns off those of the `planned` hyperparameters that do not suit the run. What the user gave stays. */
-export function withSuitedRules(planned: Values, task: Task, { hyperparameters: usual, horizonSteps }: Preset, actions: Space): Values {
+/**
+ * SAC's general defaults with a camera. The encoder takes most of an update's time, and smaller batches cost less return than fewer
+ * updates. The shift is DrQ's 4 pixels of 84.
+ */
+const WITH_CAMERA = { batchSize: 32, imageShift: 0.05 }
+
+/** Changes those of the `planned` hyperparameters that do not suit the run. What the user gave stays. */
+export function withSuitedRules(planned: Values, task: Task, preset: Preset, { observationSpace, actionSpace: actions }: Spaces): Values {
+  const { hyperparameters: usual, horizonSteps } = preset
   const { given = [], search = {}, source, isCloned, horizonSteps: budget = horizonSteps } = task
   const isGammaChosen = planned.gamma !== usual.gamma || 'gamma' in search
   const width = actions.kind === 'discrete' ? 0 : actions.low.length
@@ -35,6 +45,9 @@ export function withSuitedRules(planned: Values, task: Task, { hyperparameters: 
         ? 0
         : Math.min(Number(planned.noiseCorrelation), Number((CORRELATED_SHARE / (width * width)).toPrecision(2))),
   }
-  const open = Object.entries(suited).filter(([name]) => name in usual && !given.includes(name))
-  return { ...planned, ...Object.fromEntries(open) }
+  const hasCamera = preset === algorithmNamed('sac').presets['*'] && observationSpace.parts?.some(isCamera)
+  // A trained or cloned policy would lose its precision to shifted images.
+  const ofCamera = hasCamera ? { ...WITH_CAMERA, ...((source !== undefined || isCloned) && { imageShift: 0 }) } : {}
+  const changes = [...Object.entries(suited).filter(([name]) => name in usual), ...Object.entries(ofCamera)]
+  return { ...planned, ...Object.fromEntries(changes.filter(([name]) => !given.includes(name))) }
 }

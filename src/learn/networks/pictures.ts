@@ -63,7 +63,9 @@ function coveringSide(length: number, { kernel, stride }: Conv): number {
  * beside it, and the gains that set it are learned. At full size, 128 features hide a few readings from the next layer.
  */
 function balanced(layers: readonly LayerSpec[], parts: readonly ObservationPart[]): readonly LayerSpec[] {
-  const readings = sumOf(parts.map(({ kind, shape }) => (kind === 'picture' ? 0 : product(shape))))
+  const count = (some: typeof parts) => sumOf(some.map(({ kind, shape }) => (kind === 'picture' ? 0 : product(shape))))
+  // The readings of the critics alone count only if the actor has none, which they would otherwise let the camera hide.
+  const readings = count(parts.filter(({ isCriticOnly }) => !isCriticOnly)) || count(parts)
   if (layers.at(-1) !== SUMMARY.at(-1) || readings === 0 || readings >= PICTURE_UNITS) return layers
   return layers.with(-1, { kind: 'layerNorm', gain: Number(Math.sqrt(readings / PICTURE_UNITS).toPrecision(2)) })
 }

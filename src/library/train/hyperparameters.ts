@@ -103,6 +103,8 @@ export interface Hyperparameters {
   readonly horizonSteps?: number
   /** Error beyond which the loss is linear; null: squared loss. */
   readonly huberThreshold?: number | null
+  /** Largest random shift of a batch's camera images (DrQ) as a share of their sides, until 85 % of horizonSteps. */
+  readonly imageShift?: number
   /** Gradient steps over which the imitation of demonstrations fades, if half of horizonSteps has fewer. Set by demonstrations. */
   readonly imitationUpdates?: number
   /** Beta of the importance weights; 0: none. */

@@ -9,6 +9,7 @@
  */
 
 import type { Critics, EngineNetwork } from '../../../engines/engine.ts'
+import type { BoxSpace } from '../../../envs/types.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
@@ -32,6 +33,7 @@ import type { Iteration } from '../update.ts'
 import { BatchFeatures } from './features.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { RangeUnits } from './range-units.ts'
+import { SHIFTED_SHARE, shiftImages } from './shifts.ts'
 
 const CRITICS = ['q1', 'q2'] as const
 
@@ -41,6 +43,7 @@ const FIRST_HORIZON = 25
 export class SAC extends OffPolicy<Hyperparameters> {
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
   readonly #scaling: Scaling | null
+  readonly #space: BoxSpace
   readonly #units: RewardUnits
   readonly #horizonSteps: number
   readonly #critics: Critics
@@ -93,6 +96,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     const biases = CRITICS.map((name) => `critics/${name}/bias`)
     super(context, own, { environment, network, source, episodes, format, batch, biases, alpha: 0, rows: count, nStep: 1, gamma })
     this.#scaling = scaling
+    this.#space = observationSpace
     this.#units = new RewardUnits(environment, gamma, 1)
     this.#horizonSteps = settings.algorithm.horizonSteps
     this.#critics = critics
@@ -158,11 +162,13 @@ export class SAC extends OffPolicy<Hyperparameters> {
   /** Makes one update. With `criticsOnly`, the temperature and the actor, with the encoder that it acts by, get no gradient. */
   #descend(criticsOnly: boolean): void {
     const { network, parameters, target, update } = this
-    const { actorPeriod, targetShare } = this.settings
+    const { actorPeriod, targetShare, imageShift } = this.settings
     const last = this.#last
     this.sample(0)
     this.#scaling?.apply(this.#bothObservations)
     this.#units.apply(this.#batch.rewards, this.#batch.discounts)
+    if (imageShift > 0 && update.scheduleSteps < SHIFTED_SHARE * this.#horizonSteps)
+      shiftImages(this.#bothObservations, this.#space, imageShift, this.draws)
     this.#features?.encode(parameters)
     this.#criticsGradient(criticsOnly)
     if (!criticsOnly) this.#features?.backward(parameters, this.#critics, this.gradient)

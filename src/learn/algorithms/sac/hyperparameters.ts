@@ -46,6 +46,14 @@ export const HYPERPARAMETERS = {
     max: 1_000,
     about: 'updates of the critics for each one of the actor',
   },
+  imageShift: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 0.25,
+    mutable: true,
+    about: "largest random shift of a batch's camera images (DrQ) as a share of their sides, until 85 % of horizonSteps",
+  },
   targetEntropy: {
     kind: 'optional',
     initial: null,
