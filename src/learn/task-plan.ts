@@ -88,9 +88,7 @@ export function planTask(task: Task): TaskPlan {
   requireLayout(task, network, wrappers)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped, storedBytes)
-  const unfitted = tuned
-    ? withEntryReplay(hyperparameters, task, storedBytes)
-    : withSuitedRules(untunedValues, task, chosen, wrapped)
+  const unfitted = tuned ? withEntryReplay(hyperparameters, task, storedBytes) : withSuitedRules(untunedValues, task, chosen, wrapped)
   const values = fitted === null ? unfitted : fittedToNetwork(fitted.hyperparameters, network, task.given)
   return {
     ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
