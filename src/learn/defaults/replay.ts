@@ -47,7 +47,7 @@ export function withSuitedRules(planned: Values, task: Task, preset: Preset, { o
   }
   const hasCamera = preset === algorithmNamed('sac').presets['*'] && observationSpace.parts?.some(isCamera)
   // A trained or cloned policy would lose its precision to shifted images.
-  const ofCamera = hasCamera ? { ...WITH_CAMERA, ...((source !== undefined || isCloned) && { imageShift: 0 }) } : {}
+  const ofCamera: Values = hasCamera ? { ...WITH_CAMERA, ...((source !== undefined || isCloned) && { imageShift: 0 }) } : {}
   const changes = [...Object.entries(suited).filter(([name]) => name in usual), ...Object.entries(ofCamera)]
   return { ...planned, ...Object.fromEntries(changes.filter(([name]) => !given.includes(name))) }
 }
