@@ -35,7 +35,7 @@ export interface NetworkPlan {
 }
 
 /** The hidden layers of a value head that has parts of its own and would have no hidden layer, and so be linear in those parts. */
-export const PRIVILEGED_CRITIC: readonly LayerSpec[] = [64, 64].map((units) => ({ kind: 'dense', units, activation: 'tanh' }))
+const PRIVILEGED_CRITIC: readonly LayerSpec[] = [64, 64].map((units) => ({ kind: 'dense', units, activation: 'tanh' }))
 
 /**
  * Policy and value heads for actor-critic algorithms. The outputs are `logits` for discrete actions, `mean` and the vector `logStd` for
