@@ -2,9 +2,13 @@
 
 import array
 import collections
+import contextlib
+import ctypes
 import importlib.util
+import mmap
 import os
 import pickle
+import select
 import subprocess
 import sys
 import unittest
@@ -168,6 +172,21 @@ grapevine.train(Sorter, 64, eval_every=0, verbose=False)
             grapevine.train(Fixed, **SHORT)
         (warning,) = logs.output
         self.assertRegex(warning, "Copies of Fixed play identical episodes")
+
+    @unittest.skipUnless(sys.platform == "linux", "needs posix_spawnp and /proc")
+    def test_a_simulator_that_native_code_starts_ends_with_the_fork(self):
+        child = ctypes.c_int.from_buffer(mmap.mmap(-1, 4))
+
+        def start():
+            words = (ctypes.c_char_p * 3)(b"sleep", b"60", None)
+            ctypes.CDLL(None).posix_spawnp(ctypes.byref(child), b"sleep", None, None, words, None)
+
+        bridge("life.rehearsal").rehearse(start, 0, None, True, 60)
+        self.assertGreater(child.value, 0)
+        with contextlib.suppress(ProcessLookupError):
+            ended = os.pidfd_open(child.value)
+            self.addCleanup(os.close, ended)
+            self.assertEqual(select.select([ended], [], [], 20)[0], [ended])
 
     def test_no_second_simulator_is_started_or_waited_for(self):
         rehearse, marker = bridge("life.rehearsal").rehearse, self.folder / "started"

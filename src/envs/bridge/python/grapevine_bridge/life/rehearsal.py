@@ -92,12 +92,16 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
             return f"no process could be forked ({error.strerror})"
         if pid == 0:
             try:
+                os.setpgid(0, 0)
                 _isolate(file.fileno(), seed)
                 sys.addaudithook(lambda event, arguments: finish(why) if (why := _forbidden(event, arguments)) else None)
                 finish(_play(create, seed, lengths, closes))
             finally:
                 os._exit(1)
-        left_s = _wait(pid, seconds)
+        try:
+            left_s = _wait(pid, seconds)
+        finally:
+            _end_group(pid)
         file.seek(0)
         try:
             return cast("Played | str", pickle.load(file))
@@ -126,6 +130,12 @@ def _wait(pid: int, seconds: float) -> float:
                 os.kill(pid, signal.SIGKILL)
                 os.waitpid(pid, 0)
     return seconds
+
+
+def _end_group(pid: int) -> None:
+    """Ends the processes that native code has started in the fork, which no audit event shows."""
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        os.killpg(pid, signal.SIGKILL)
 
 
 def _isolate(kept: int, seed: int) -> None:
