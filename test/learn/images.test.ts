@@ -149,6 +149,29 @@ const IMAGES: readonly (readonly [string, Sensor, string | RegExp])[] = [
         `24 x 24 x 1, centred on 4000 and divided by 200, holes filled, ${STACKED}`,
       ] as const,
   ),
+  ...[65_535, -1].map(
+    (mark) =>
+      [
+        `invalid pixels of ${mark}`,
+        camera('hw', [24, 24], OPEN, depth(mark)),
+        `24 x 24 x 1, centred on 4000 and divided by 200, ${STACKED}`,
+      ] as const,
+  ),
+  [
+    'a bright object on faint noise, which marks nothing',
+    camera('hw', [16, 16], UNIT, (pixel) => (pixel.isObject ? 1 : pixel.noise / 50)),
+    /divided by 0.99\d*, 4 frames stacked$/,
+  ],
+  [
+    'a red object on a few levels of noise',
+    camera(
+      'hwc',
+      [16, 16, 3],
+      UNIT,
+      ({ isObject, channel, noise }) => (isObject && channel === 0 ? 230 : 90 + Math.floor(6 * noise)) / 255,
+    ),
+    /^16 x 16 x 3, .*4 frames stacked$/,
+  ],
   [
     'an object before an infinite sky',
     camera('hw', [16, 16], OPEN, (pixel) => (pixel.isObject ? 2.5 : OPEN[1])),

@@ -18,6 +18,7 @@ export interface Channel {
   readonly isPlain: boolean
   readonly isBinary: boolean
   readonly isWhole: boolean
+  readonly hasMarks?: true
   readonly low: number
   readonly high: number
 }
@@ -51,11 +52,41 @@ const HOLE_GAP = 0.25
 /** The most by which the spread of bytes exceeds their contrast in order to keep all bytes within LINEAR_UP_TO. */
 const MOST_WIDENING = 4
 
-/** Zeros count as holes if they are the minority, lie far from the other values, and those values show something by themselves. */
+/**
+ * Some cameras mark a pixel without a reading by one value far from all readings, such as 65535 or -1. Such a mark is left out of the
+ * measurement if the readings show something by themselves.
+ */
 export function measureChannel(frames: Frames, height: number, width: number): Channel {
   const raw = measure(frames, height, width)
+  if (isBytes(raw)) return raw
+  const mark = [raw.high, raw.low].find((value) => isMark(value, frames))
+  if (mark === undefined) return withZerosAsHoles(raw, frames, height, width)
+  const readings = sampled(frames).filter((value) => value !== 0 && value !== mark)
+  const unmarked = frames.map((frame) => frame.map((value) => (value === mark ? readings[readings.length >> 1]! : value)))
+  const mended = withZerosAsHoles(measure(unmarked, height, width), unmarked, height, width)
+  if (!mended.showsSomething) return withZerosAsHoles(raw, frames, height, width)
+  return { ...mended, likeness: Math.max(raw.likeness, mended.likeness), isBinary: false, hasMarks: true }
+}
+
+/** Whether the readings, which are neither `mark` nor 0, are the majority, and `mark` lies many times their range away from them. */
+function isMark(mark: number, frames: Frames): boolean {
+  let [low, high, count] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]
+  for (const frame of frames) {
+    for (const value of frame) {
+      if (value === mark || value === 0) continue
+      low = Math.min(low, value)
+      high = Math.max(high, value)
+      count++
+    }
+  }
+  const isFar = Math.max(mark - high, low - mark) > LINEAR_UP_TO * (high - low)
+  return mark !== 0 && high > low && isFar && 2 * count > frames.length * frames[0]!.length
+}
+
+/** Zeros count as holes if they are the minority, lie far from the other values, and those values show something by themselves. */
+function withZerosAsHoles(raw: Channel, frames: Frames, height: number, width: number): Channel {
   const readings = sampled(frames).filter((value) => value !== 0)
-  if (isBytes(raw) || raw.low !== 0 || 2 * readings.length <= sampled(frames).length) return raw
+  if (raw.low !== 0 || 2 * readings.length <= sampled(frames).length) return raw
   const usual = readings[readings.length >> 1]!
   const filled = frames.map((frame) => frame.map((value) => value || usual))
   const mended = measure(filled, height, width)

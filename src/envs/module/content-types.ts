@@ -38,6 +38,8 @@ export interface Pixels {
   readonly isPlain: boolean
   /** Whether no channel has more than two values. */
   readonly isBinary: boolean
+  /** Whether pixels without a reading have a value far from all others, such as 65535. */
+  readonly hasMarks: boolean
   /** Whether all values are integers. */
   readonly isWhole: boolean
 }

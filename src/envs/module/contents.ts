@@ -57,8 +57,9 @@ export class ContentsWatch {
     return this.#parts.map((part) => {
       if (part === null) return null
       const varying = part.series.filter((series) => series.varies)
-      const hasUnrelatedFrames = !this.wantsMore && varying.length > 0 && varying.every((series) => series.isUnrelated)
-      const pixels = this.#seen > 0 && part.pixelWatch?.pixels
+      const pixels = this.#seen > 0 ? part.pixelWatch?.pixels : undefined
+      // Marks that flicker are so large that they hide whatever else the frames have in common.
+      const hasUnrelatedFrames = !this.wantsMore && !pixels?.hasMarks && varying.length > 0 && varying.every((series) => series.isUnrelated)
       return {
         ...{ hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames, ...part.rowWatch?.findings },
         ...(pixels && { pixels }),

@@ -22,6 +22,9 @@ export const FRAME_CHANNELS_MAX = 4
 const LEAST_SIDE = 4
 const MOST_CHANNELS = 64
 
+/** Noise below this share of another channel's contrast is a sensor's, and says nothing about the things that move. */
+const FAINT_NOISE = 0.1
+
 /** An array read as [planes, height, width, the rest]. `channels` counts the planes and the rest together. */
 export interface ImageAxes {
   readonly planes: number
@@ -76,7 +79,9 @@ export class PixelWatch {
       return measureChannel(frames, height, width)
     })
     const isSingle = this.#seen.length === 1
-    const moving = measured.flatMap(
+    const faint = FAINT_NOISE * Math.max(...measured.map(({ contrast }) => contrast))
+    const noticeable = measured.filter(({ showsSomething, contrast }) => showsSomething || contrast >= faint)
+    const moving = noticeable.flatMap(
       ({ movingLikeness, likeness, contrast }) => movingLikeness ?? (isSingle && contrast > 0 ? likeness : []),
     )
     return {
@@ -86,6 +91,7 @@ export class PixelWatch {
       movingLikeness: moving.length === 0 ? 0 : Math.min(...moving),
       isPlain: measured.every(({ isPlain }) => isPlain),
       isBinary: measured.every(({ isBinary }) => isBinary),
+      hasMarks: measured.some(({ hasMarks }) => hasMarks),
       isWhole: measured.every(({ isWhole }) => isWhole),
     }
   }
