@@ -139,12 +139,12 @@ test('a libp2p node that is not Grapevine is another network, one of another maj
     {
       node: await foreignNode('grapevine/3.7'),
       code: 'protocol_version',
-      message: /3\.7 there, 2\.0 here; upgrade Grapevine on this machine/,
+      message: /3\.7 there, 2\.1 here; upgrade Grapevine on this machine/,
     },
     {
       node: await foreignNode('grapevine/1.0'),
       code: 'protocol_version',
-      message: /1\.0 there, 2\.0 here; upgrade Grapevine on that machine/,
+      message: /1\.0 there, 2\.1 here; upgrade Grapevine on that machine/,
     },
   ]
   for (const { node, code, message } of cases) {

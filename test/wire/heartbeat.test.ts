@@ -97,7 +97,7 @@ test('another major version, a long message and impossible values are refused', 
     return copy
   }
   const { code, message } = refusal(() => decodeHeartbeat(changed(4, 3)))
-  assert.deepEqual([code, message], ['protocol_version', 'A heartbeat speaks protocol 3.0, we speak 2.0.'])
+  assert.deepEqual([code, message], ['protocol_version', 'A heartbeat speaks protocol 3.1, we speak 2.1.'])
   const cases = [
     new Uint8Array(MAX_HEARTBEAT_BYTES + 1),
     changed(0, 0x48),

@@ -99,11 +99,11 @@ test('a field that is missing, unknown or of the wrong type is named', () => {
 test('a later version is told as such, whatever else its manifest holds', () => {
   for (const protocol of [
     [3, 0],
-    [2, 1],
+    [2, 2],
   ]) {
     const { code, message } = refusal(() => decodeManifest(forged({ protocol, novelty: true })))
     assert.equal(code, 'protocol_version')
-    assert.equal(message, `This run needs protocol ${protocol.join('.')} and this machine has 2.0, so upgrade Grapevine on this machine.`)
+    assert.equal(message, `This run needs protocol ${protocol.join('.')} and this machine has 2.1, so upgrade Grapevine on this machine.`)
   }
 })
 
