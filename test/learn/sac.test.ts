@@ -157,7 +157,7 @@ test('observations are kept as they are and scaled when they are learned from, w
   })
 })
 
-test('pictures pass convolutions that both critics share, beside vectors as well', async () => {
+test('pictures pass convolutions that the actor and both critics share, beside vectors as well', async () => {
   const camera = { kind: 'box', shape: [12, 12, 1], low: 0, high: 255 } as const
   const arm = { kind: 'box', shape: [2], low: -9, high: 9 } as const
   for (const [name, observationSpace, wrappers] of [
@@ -185,8 +185,11 @@ test('pictures pass convolutions that both critics share, beside vectors as well
     )
     const environment = { id: name, options: {} }
     const learner = await createLearner(settings(name, hyperparameters, { ...plan, environment }))
-    const shared = learner.description.slices.filter((slice) => /^critics\/part\/\w+\/conv1\/kernel$/.test(slice.name))
-    assert.equal(shared.length, 1)
+    const encoders = learner.description.slices.filter((slice) => slice.name.endsWith('conv1/kernel'))
+    assert.deepEqual(
+      encoders.map((slice) => slice.name),
+      [name === 'Toy/Sees' ? 'conv1/kernel' : 'part/camera/conv1/kernel'],
+    )
     update(learner, 20)
     assert.equal(learner.progress(false, null).statistics['train/skipped_updates'], 0)
     learner.dispose()

@@ -45,7 +45,8 @@ export function withSuitedRules(planned: Values, task: Task, preset: Preset, { o
         ? 0
         : Math.min(Number(planned.noiseCorrelation), Number((CORRELATED_SHARE / (width * width)).toPrecision(2))),
   }
-  const hasCamera = preset === algorithmNamed('sac').presets['*'] && observationSpace.parts?.some(isCamera)
+  const { hyperparameters, presets } = algorithmNamed(task.algorithm)
+  const hasCamera = 'imageShift' in hyperparameters && preset === presets['*'] && observationSpace.parts?.some(isCamera)
   // A trained or cloned policy would lose its precision to shifted images.
   const ofCamera: Values = hasCamera ? { ...WITH_CAMERA, ...((source !== undefined || isCloned) && { imageShift: 0 }) } : {}
   const changes = [...Object.entries(suited).filter(([name]) => name in usual), ...Object.entries(ofCamera)]

@@ -51,7 +51,6 @@ export const HYPERPARAMETERS = {
     initial: 0,
     min: 0,
     max: 0.25,
-    mutable: true,
     about: "largest random shift of a batch's camera images (DrQ) as a share of their sides, until 85 % of horizonSteps",
   },
   targetEntropy: {
