@@ -13,13 +13,16 @@ const GROUPS = {
   fusion: ['readings', 'readings+camera', 'camera', 'camera+readings'],
 }
 
+/** Added to Grapevine's seeds, because its first run of Doom had a part in choosing the size of a rollout. */
+const UNUSED_SEEDS = 100
+
 interface CameraRun extends Run<'python'> {
   readonly task: string
   readonly player: 'grapevine' | 'sb3' | 'random'
 }
 
 async function measure({ task, player, seed, python }: CameraRun): Promise<Result> {
-  const words = [task, player, String(player === 'random' ? 1_000 : seed)]
+  const words = [task, player, String({ grapevine: seed + UNUSED_SEEDS, sb3: seed, random: 1_000 }[player])]
   process.env.PYTHONPATH = [join(import.meta.dirname, 'public'), process.env.PYTHONPATH ?? []].flat().join(delimiter)
   const folder = join(import.meta.dirname, 'cameras')
   return { figures: storedFigures(folder, words) ?? (await runPython(python, join(folder, 'train.py'), words)) }
@@ -30,8 +33,8 @@ export const study: Study<CameraRun> = {
   tasks: Object.fromEntries(Object.values(GROUPS).flatMap((tasks) => tasks.map((task) => [task, { task }]))),
   groups: GROUPS,
   sides: { sb3: { player: 'sb3' }, grapevine: {}, random: { player: 'random' } },
-  // The rival's CnnPolicy refuses images that are not bytes in three dimensions, so it gets only the first two encodings.
-  applies: (task, side) => side !== 'sb3' || !GROUPS.encodings.slice(2).includes(task),
+  // The rival's CnnPolicy refuses images that are not bytes in three dimensions, so it gets only the first encoding.
+  applies: (task, side) => side !== 'sb3' || !GROUPS.encodings.slice(1).includes(task),
   seeds: { first: 1_000, count: 10 },
   figure: { name: 'greedy', better: 'higher' },
   measure,

@@ -150,6 +150,8 @@ export interface Sizing {
   /** A rollout has `perRoot` times the square root of the run's steps, in `minibatches` minibatches. */
   readonly rule: 'root'
   readonly perRoot: number
+  /** The fewest steps of a rollout, if the run is long enough for that. */
+  readonly leastRollout?: number
   readonly minibatches: number
   /** The sizes that the user set explicitly. The rule leaves these at the values of their hyperparameters. */
   readonly given: readonly ('environments' | 'batchSize')[]

@@ -343,6 +343,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
         rule: z.literal('root'),
         perRoot: z.number().check(z.positive()),
         minibatches: z.int().check(z.positive()),
+        leastRollout: z.exactOptional(count),
         given: z.array(z.enum(['environments', 'batchSize'])),
       }),
     ),

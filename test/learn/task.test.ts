@@ -210,6 +210,19 @@ test('rollouts of large pictures are as short as memory asks, unless somebody ch
   assert.equal(planOverPreset(task(huge, two, { hyperparameters: { rolloutLength: 100 } })).hyperparameters.rolloutLength, 100)
 })
 
+test('with a camera, a rollout has 1,024 steps or a tenth of the run, in minibatches of the usual size', () => {
+  const sizesOf = (horizonSteps: number) => {
+    const { environments, rolloutLength, batchSize } = planOverPreset(task(camera(16, 16, 1), two, { horizonSteps })).hyperparameters
+    return [Number(environments) * Number(rolloutLength), batchSize]
+  }
+  assert.deepEqual([1_000, 3_000, 100_000, 10_000_000].map(sizesOf), [
+    [128, 64],
+    [256, 64],
+    [1_024, 128],
+    [2_048, 1_024],
+  ])
+})
+
 test('an environment is learned by the algorithm that was tuned for it, in Python as well, and any other task by PPO', () => {
   const ids = ['CartPole-v1', 'gym:CartPole-v1', 'LunarLander-v3', 'gym:LunarLander-v3', 'MountainCar-v0', 'gym:Taxi-v4', 'Mine-v0']
   assert.deepEqual(ids.map(bestAlgorithm), ['a2c', 'a2c', 'ppo', 'ppo', 'apex', 'ppo', 'ppo'])

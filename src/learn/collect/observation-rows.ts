@@ -4,13 +4,14 @@
  */
 import type { BoxSpace } from '../../envs/types.ts'
 import { FrameStore } from '../frames/store.ts'
+import { isCamera } from '../networks/pictures.ts'
 
 /** Smaller observations stay floats, because decoding them would take a noticeable part of the time that their network takes. */
 const LEAST_STORED_VALUES = 257
 
 /** Whether the rollouts of this wrapped observation space keep their frames in a `FrameStore`. */
 export function storesFrames({ low, parts = [] }: BoxSpace): boolean {
-  return low.length >= LEAST_STORED_VALUES && parts.some(({ kind, isGrid }) => kind === 'picture' && !isGrid)
+  return low.length >= LEAST_STORED_VALUES && parts.some(isCamera)
 }
 
 export interface ObservationRows {

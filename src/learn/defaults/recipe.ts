@@ -12,9 +12,9 @@ import type { Preset } from '../algorithms/definition.ts'
 import { storesFrames } from '../collect/observation-rows.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
-import { hasPicture } from '../networks/pictures.ts'
+import { hasPicture, isCamera } from '../networks/pictures.ts'
 import { hasTables, isTable, numbersOfRow } from '../networks/tables.ts'
-import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
+import { fragmentInMemory, LEAST_CAMERA_ROLLOUT, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
 
@@ -219,6 +219,7 @@ function sizingOf({ observationSpace, given }: Situation): Sizing {
     rule: 'root',
     perRoot: ROLLOUT_PER_ROOT[hasPicture(observationSpace) ? 'convolutional' : 'dense'],
     minibatches: MINIBATCHES,
+    ...(observationSpace.parts?.some(isCamera) && { leastRollout: LEAST_CAMERA_ROLLOUT }),
     given: (['environments', 'batchSize'] as const).filter((name) => name in given),
   }
 }

@@ -17,8 +17,16 @@ import { MAX_ROLLOUT_BYTES } from '../limits.ts'
  * each. Convolutional networks need more updates, and so get smaller rollouts.
  */
 export const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
-/** The smallest sizes that `sizesByRule` gives, in steps. In shorter fragments, advantages depend mostly on the critic's estimate. */
-const LEAST = { rollout: 128, fragment: 16, minibatch: 64 }
+/**
+ * With a camera, a rollout has at least this many steps. In shorter ones, rare rewards are often missing, and the policy learns to avoid a
+ * small cost, such as a shot in ViZDoom, before the convolutions have learned to see when that cost pays.
+ */
+export const LEAST_CAMERA_ROLLOUT = 1_024
+/**
+ * The smallest sizes that `sizesByRule` gives, in steps. In shorter fragments, advantages depend mostly on the critic's estimate.
+ * `leastRollout` is lowered so that a run has about `iterations` iterations.
+ */
+const LEAST = { rollout: 128, fragment: 16, minibatch: 64, iterations: 10 }
 /** The upper limit of the hyperparameters `rolloutLength` and `batchSize`. */
 export const MOST_STEPS = 65_536
 
@@ -79,6 +87,8 @@ export interface Rule {
   readonly perRoot: number
   /** The number of minibatches per rollout, unless additional environments have enlarged the rollout. */
   readonly minibatches: number
+  /** A rollout is enlarged to this many steps, and then has more minibatches of the same size. */
+  readonly leastRollout?: number | undefined
   readonly most: Sizes
 }
 
@@ -124,10 +134,13 @@ export interface IterationSizes extends Sizes {
 }
 
 /** The rule's sizes for a run of `steps` steps that collects `rows` samples at a time. */
-export function sizesByRule({ perRoot, minibatches, most }: Rule, rows: number, steps: number): Sizes {
+export function sizesByRule({ perRoot, minibatches, leastRollout = 0, most }: Rule, rows: number, steps: number): Sizes {
+  const fragmentOf = (rollout: number) => Math.min(most.fragment, Math.max(LEAST.fragment, Math.round(rollout / rows)))
   const rollout = Math.max(LEAST.rollout, nearestPowerOfTwo(perRoot * Math.sqrt(steps)))
-  const fragment = Math.min(most.fragment, Math.max(LEAST.fragment, Math.round(rollout / rows)))
-  return { fragment, minibatch: Math.min(most.minibatch, Math.max(LEAST.minibatch, Math.ceil((rows * fragment) / minibatches))) }
+  return {
+    fragment: fragmentOf(Math.max(rollout, Math.min(leastRollout, nearestPowerOfTwo(steps / LEAST.iterations)))),
+    minibatch: Math.min(most.minibatch, Math.max(LEAST.minibatch, Math.ceil((rows * fragmentOf(rollout)) / minibatches))),
+  }
 }
 
 /** The longest fragment whose observations fit into MAX_ROLLOUT_BYTES. */
