@@ -25,7 +25,7 @@ def _without(space: Any, name: str, left_out: Sequence[str]) -> Any:
     if not isinstance(space, (spaces.Dict, spaces.Tuple)) or not any(other.startswith(f"{name}.") for other in left_out):
         return space
     parts = space.items() if isinstance(space, spaces.Dict) else enumerate(space)
-    kept = {key: rest for key, part in parts if (rest := _without(part, f"{name}.{key}", left_out)) is not None}
+    kept: dict[Any, Any] = {key: rest for key, part in parts if (rest := _without(part, f"{name}.{key}", left_out)) is not None}
     if not kept:
         return None
     if isinstance(space, spaces.Dict):
