@@ -39,8 +39,8 @@ const RUNS = [
   ['a2c', 'CartPole-v1', 4_000, 'c1c04d044bcf a7128bff920c', 'learning/ training/algorithms'],
   ['a3c', 'CartPole-v1', 4_000, 'ebe6ecc5cfdd fb663ac57688', 'learning/ training/algorithms'],
   ['impala', 'CartPole-v1', 4_000, 'dea9d27c1f09 78c9e8deca58', 'learning/ training/algorithms'],
-  ['apex', 'Small/Dispatch', 1_600, '4c7f29d58011 69d9de5e61df', 'training/apex training/invariance'],
-  ['sac', 'Small/Arm', 1_200, 'ca5e7dec5b20 4f7e20a9b15e', 'learning/sac training/invariance'],
+  ['apex', 'Small/Dispatch', 1_600, '4c7f29d58011 75a6657784df', 'training/apex training/invariance'],
+  ['sac', 'Small/Arm', 1_200, 'ca5e7dec5b20 61c076e03f1f', 'learning/sac training/invariance'],
 ] as const
 
 async function digestOf(algo: string, env: string, steps: number) {

@@ -9,8 +9,8 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-#: The latest format of each kind of file that this package reads. Both formats of a checkpoint hold a training loop's parameters alike.
-VERSIONS = {"policy": 1, "checkpoint": 2}
+#: The latest format of each kind of file that this package reads. All formats of a checkpoint hold a training loop's parameters alike.
+VERSIONS = {"policy": 1, "checkpoint": 3}
 
 
 def is_of_kind(metadata: Mapping[str, str], kind: str, error: type[Exception] = ValueError) -> bool:
