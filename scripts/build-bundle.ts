@@ -60,6 +60,9 @@ const AGENT = 'launch/host/agent'
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'
 
+/** Files of this many characters lose their indentation, which is a tenth of their packed size. They keep their names and short lines. */
+const COMPACTED_FROM = 400_000
+
 /** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. Returns the libraries in the package. */
 export async function bundle(lib: string, entries: readonly string[]): Promise<Library[]> {
   const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts') && name !== `${BRIDGE_THREAD}.ts`)
@@ -83,7 +86,8 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
   for (const { path, text } of outputFiles) {
     const way = relative(dirname(path), lib).split(sep).join('/') || '.'
     const own = text.replace(REQUIRE_IMPORTED, '$1')
-    write(path, (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way).replaceAll(SOURCE_COMMENT, ''))
+    const whole = (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way).replaceAll(SOURCE_COMMENT, '')
+    write(path, whole.length < COMPACTED_FROM ? whole : (await transform(whole, { minifyWhitespace: true, lineLimit: 200 })).code)
   }
   write(join(lib, 'node-version.js'), VERSION_CHECK)
   write(join(lib, 'index.js'), `import './node-version.js'\n${readFileSync(join(lib, 'index.js'), 'utf8')}`)
