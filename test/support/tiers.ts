@@ -68,7 +68,6 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/custom-algorithm',
     'envs/bridge/gymnasium',
     'python/train-in-process',
-    'python/algorithms',
     'python/sensors',
     'python/loops',
     'python/policy',
