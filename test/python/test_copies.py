@@ -8,7 +8,6 @@ import importlib.util
 import mmap
 import os
 import pickle
-import select
 import subprocess
 import sys
 import unittest
@@ -183,10 +182,12 @@ grapevine.train(Sorter, 64, eval_every=0, verbose=False)
 
         bridge("life.rehearsal").rehearse(start, 0, None, True, 60)
         self.assertGreater(child.value, 0)
-        with contextlib.suppress(ProcessLookupError):
-            ended = os.pidfd_open(child.value)
-            self.addCleanup(os.close, ended)
-            self.assertEqual(select.select([ended], [], [], 20)[0], [ended])
+        end = shop.time.monotonic() + 20
+        # A process that has ended has no command line, also before it is reaped.
+        with contextlib.suppress(OSError):
+            while Path(f"/proc/{child.value}/cmdline").read_bytes():
+                self.assertLess(shop.time.monotonic(), end)
+                shop.time.sleep(0.01)
 
     def test_no_second_simulator_is_started_or_waited_for(self):
         rehearse, marker = bridge("life.rehearsal").rehearse, self.folder / "started"
