@@ -33,8 +33,8 @@ export const study: Study<CameraRun> = {
   tasks: Object.fromEntries(Object.values(GROUPS).flatMap((tasks) => tasks.map((task) => [task, { task }]))),
   groups: GROUPS,
   sides: { sb3: { player: 'sb3' }, grapevine: {}, random: { player: 'random' } },
-  // The rival's CnnPolicy refuses images that are not bytes in three dimensions, so it gets only the first encoding.
-  applies: (task, side) => side !== 'sb3' || !GROUPS.encodings.slice(1).includes(task),
+  // The rival's CnnPolicy refuses most of the encodings. Of the tasks with a useless sensor, it gets those with both sensors.
+  applies: (task, side) => side !== 'sb3' || ![...GROUPS.encodings.slice(1), 'readings', 'camera'].includes(task),
   seeds: { first: 1_000, count: 10 },
   figure: { name: 'greedy', better: 'higher' },
   measure,
