@@ -7,9 +7,9 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
-import { type BuildOptions, build, type Plugin, transform } from 'esbuild'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { PLOTS_FILES, plotsFile } from '../src/observe/plots-file.ts'
-import { fewerChunks } from './build-chunks.ts'
+import { fewerChunks, withoutRepeatedImports } from './build-chunks.ts'
 import { type Library, librariesIn, libraryFolders, TAB_LIBRARIES } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -36,10 +36,7 @@ const LIB = '__GRAPEVINE_LIB__'
  * lies in a file that browsers load as well, for policies.
  */
 const REQUIRE = "import { createRequire as makeRequire } from 'node:module'\nconst __require = makeRequire(import.meta.url)\n"
-const REQUIRE_IMPORTED = /^(import \{[^}]*?)\b__require\b,?/m
-
-/** The line with which esbuild names the file of each part of a bundle. */
-const SOURCE_COMMENT = /^\/\/ (?:src|node_modules)\/\S+\n/gm
+const REQUIRE_IMPORTED = /(\bimport\s*\{[^}]*?)\b__require\b,?/
 
 /** The library says so itself where Node is too old, before anything else is loaded. */
 const VERSION_CHECK = `import { createRequire as requireOf } from 'node:module'
@@ -60,9 +57,6 @@ const AGENT = 'launch/host/agent'
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'
 
-/** Files of this many characters lose their indentation, which is a tenth of their packed size. They keep their names and short lines. */
-const COMPACTED_FROM = 400_000
-
 /** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. Returns the libraries in the package. */
 export async function bundle(lib: string, entries: readonly string[]): Promise<Library[]> {
   const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts') && name !== `${BRIDGE_THREAD}.ts`)
@@ -78,16 +72,15 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
   const { inputs } = (await bundled({ ...options, plugins: [tfjsApart] })).metafile
   const { outputFiles, metafile } = await bundled({
     ...options,
-    plugins: [tfjsApart, withoutComments, fewerChunks(inputs, Object.values(entryPoints))],
+    plugins: [tfjsApart, fewerChunks(inputs, Object.values(entryPoints))],
   })
   const [locator = ''] =
     Object.entries(metafile.outputs).find(([, { inputs }]) => Object.keys(inputs).some((path) => path.endsWith(LOCATOR))) ?? []
   if (!/shared\/[^/]+$/.test(locator)) throw new Error(`${LOCATOR} must be bundled into shared/, not into "${locator}".`)
-  for (const { path, text } of outputFiles) {
+  for (const [path, text] of withoutRepeatedImports(new Map(outputFiles.map(({ path, text }) => [path, text])))) {
     const way = relative(dirname(path), lib).split(sep).join('/') || '.'
     const own = text.replace(REQUIRE_IMPORTED, '$1')
-    const whole = (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way).replaceAll(SOURCE_COMMENT, '')
-    write(path, whole.length < COMPACTED_FROM ? whole : (await transform(whole, { minifyWhitespace: true, lineLimit: 200 })).code)
+    write(path, (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way))
   }
   write(join(lib, 'node-version.js'), VERSION_CHECK)
   write(join(lib, 'index.js'), `import './node-version.js'\n${readFileSync(join(lib, 'index.js'), 'utf8')}`)
@@ -103,7 +96,6 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     entryPoints: [join(src, `${AGENT}.ts`)],
     format: 'cjs',
     outfile: join(lib, `${AGENT}.cjs`),
-    plugins: [withoutComments],
   })
   // The bundle lies in shared/, because it contains LOCATOR.
   const bridge = await bundled({
@@ -112,24 +104,27 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     outdir: join(lib, 'shared'),
     // The entry explains why top-level `await` must fail the build.
     supported: { 'top-level-await': false },
-    plugins: [withoutComments, pureCatalogue],
+    plugins: [pureCatalogue],
   })
   write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)
-  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles])
-    write(path, text.replaceAll(SOURCE_COMMENT, ''))
+  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles]) write(path, text)
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
-  // uPlot publishes its module unminified only.
-  const plots = join(lib, 'observe/uplot/uPlot.esm.js')
-  await build({ entryPoints: [plots], outfile: plots, allowOverwrite: true, minify: true })
-  // The tab's libraries include uPlot.
   const ofTab: string[] = JSON.parse(readFileSync(join(root, TAB_LIBRARIES), 'utf8'))
-  return librariesIn([...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders), ...ofTab])
+  return librariesIn([
+    ...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders),
+    ...ofTab,
+    'node_modules/uplot',
+  ])
 }
 
 function bundled(options: BuildOptions) {
   return build({
+    // Names and short lines stay: Node shows the line of an error that nobody caught, and some errors are known by the name of their class.
+    minifySyntax: true,
+    minifyWhitespace: true,
+    lineLimit: 200,
     ...options,
     bundle: true,
     platform: 'node',
@@ -137,8 +132,6 @@ function bundled(options: BuildOptions) {
     mainFields: ['module', 'main'],
     // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
     alias: { gifenc: 'gifenc/dist/gifenc.js' },
-    // Names and lines stay: Node shows the line of an error that nobody caught, and some errors are known by the name of their class.
-    minifySyntax: true,
     legalComments: 'none',
     metafile: true,
     write: false,
@@ -158,20 +151,6 @@ const pureCatalogue: Plugin = {
   name: 'pure catalogue',
   setup({ onResolve }) {
     onResolve({ filter: /builtin\/catalogue\.ts$/ }, ({ path, resolveDir }) => ({ path: join(resolveDir, path), sideEffects: false }))
-  },
-}
-
-/** esbuild keeps the comments of class members and properties unless it minifies whitespace. The bundle is printed with lines again. */
-const withoutComments: Plugin = {
-  name: 'without comments',
-  setup({ onLoad }) {
-    onLoad({ filter: /\.[jt]s$/, namespace: 'file' }, async ({ path }) => {
-      const text = readFileSync(path, 'utf8')
-      // This annotation is a comment that lets bundlers drop unused code.
-      if (text.includes('__PURE__')) return undefined
-      const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } }
-      return { contents: (await transform(text, { loader: path.endsWith('.ts') ? 'ts' : 'js', minifyWhitespace: true, tsconfigRaw })).code }
-    })
   },
 }
 

@@ -4,7 +4,7 @@
  * esbuild makes a file for each set of entries that share code, and takes every `import()` for an entry that may be loaded alone. Here the target of
  * an `import()` also imports the modules that are certain to be loaded by then. That loads nothing more, and they are no longer split for its sake.
  */
-import { relative, resolve, sep } from 'node:path'
+import { dirname, relative, resolve, sep } from 'node:path'
 import type { Metafile, Plugin } from 'esbuild'
 
 type Inputs = Metafile['inputs']
@@ -51,4 +51,32 @@ export function fewerChunks(inputs: Inputs, entries: readonly string[]): Plugin 
       })
     },
   }
+}
+
+/** An import of another file of the bundle. esbuild writes these before anything else. */
+const LEADING_IMPORT = /\s*import\s*(\{[^}]*\}\s*from\s*)?"(\.[^"]*\.js)";/gy
+
+/**
+ * esbuild makes an entry import every file that it needs, also indirectly. This drops each import without names whose file an earlier import
+ * has loaded, so modules run in the same order. `files`: the text of each file of a bundle, by its absolute path.
+ */
+export function withoutRepeatedImports(files: ReadonlyMap<string, string>): Map<string, string> {
+  const importsOf = (path: string) =>
+    [...(files.get(path) ?? '').matchAll(LEADING_IMPORT)].map((match) => resolve(dirname(path), match[2]!))
+  const imports = new Map(files.keys().map((path) => [path, importsOf(path)]))
+  const shortened = (path: string, text: string) => {
+    const loaded = new Set<string>()
+    const load = (file: string) => {
+      if (loaded.has(file)) return
+      loaded.add(file)
+      for (const next of imports.get(file) ?? []) load(next)
+    }
+    return text.replace(LEADING_IMPORT, (statement, names: string | undefined, specifier: string) => {
+      const file = resolve(dirname(path), specifier)
+      if (names === undefined && loaded.has(file)) return ''
+      load(file)
+      return statement
+    })
+  }
+  return new Map(files.entries().map(([path, text]) => [path, shortened(path, text)]))
 }

@@ -74,7 +74,7 @@ const environmentsOnDemand: Plugin = {
 
 const { metafile } = await build({
   absWorkingDir: root,
-  entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
+  entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts' },
   outdir: out,
   bundle: true,
   splitting: true,

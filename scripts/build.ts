@@ -42,7 +42,7 @@ const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
 const libraries = await bundle(join(out, 'lib'), [...modules, POLICY_IN_NODE, 'cli/main'])
 writeFileSync(join(out, 'lib/LICENSES'), licences(libraries))
-// Data files: everything in src that is neither TypeScript, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
+// Data files: everything in src that is neither bundled, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = [
   TAB_LIBRARIES,
   'src/python',
@@ -53,7 +53,7 @@ const left = [
 ].map((path) => join(root, path))
 cpSync(join(root, 'src'), join(out, 'lib'), {
   recursive: true,
-  filter: (path) => !/(\.ts|\.md|__pycache__)$/.test(path) && !left.includes(path),
+  filter: (path) => !/(\.ts|\.md|presets\.json|__pycache__)$/.test(path) && !left.includes(path),
 })
 writePackage()
 writeLibraryManifests(out)

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
+import { resolve } from 'node:path'
 import { test } from 'node:test'
-import { loadedBefore } from '../scripts/build-chunks.ts'
+import { loadedBefore, withoutRepeatedImports } from '../scripts/build-chunks.ts'
 
 function importing(now: readonly string[], later: readonly string[] = []) {
   const imports = [
@@ -26,4 +27,19 @@ test('the target of an import() counts only on what every way to it has loaded',
     algorithm: ['registry'],
     actor: ['algorithm', 'registry'],
   })
+})
+
+test('an import without names goes only if an earlier import has loaded its file', () => {
+  const files = {
+    'main.js':
+      'import"./s/c.js";import{a}from"./s/a.js";\nimport"./s/b.js";import"./s/d.js";import{d}from"./s/d.js";f(`import"./s/a.js";`);',
+    'other.js': 'import"./s/b.js";import"./s/a.js";',
+    's/a.js': 'import{b}from"./b.js";import"./c.js";',
+    's/b.js': 'import"./d.js";',
+  }
+  const shortened = withoutRepeatedImports(new Map(Object.entries(files).map(([name, text]) => [resolve(name), text])))
+  assert.deepEqual(
+    [...shortened.values()],
+    ['import"./s/c.js";import{a}from"./s/a.js";import{d}from"./s/d.js";f(`import"./s/a.js";`);', ...Object.values(files).slice(1)],
+  )
 })

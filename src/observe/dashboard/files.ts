@@ -13,7 +13,7 @@ export interface PageFile {
   readonly bytes: Buffer
 }
 
-const PLOTS = { 'uplot.js': 'uPlot.esm.js', 'uplot.css': 'uPlot.min.css' } as const
+const PLOTS = { 'uplot.js': 'uPlot.iife.min.js', 'uplot.css': 'uPlot.min.css' } as const
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
   css: 'text/css; charset=utf-8',
@@ -31,7 +31,9 @@ export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
     const type = TYPES[extname(name).slice(1)]
     if (type !== undefined) files.set(name === 'index.html' ? '/' : `/${name}`, { type, bytes: await readFile(url) })
   }
-  return files
+  // The page imports the library as a module. Adding an export to the script that reports embed saves a second copy in the package.
+  const script = files.get('/uplot.js')!
+  return files.set('/uplot.js', { ...script, bytes: Buffer.concat([script.bytes, Buffer.from('\nexport default uPlot\n')]) })
 }
 
 async function filesIn(path: string, prefix: string): Promise<[name: string, URL][]> {
