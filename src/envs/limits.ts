@@ -95,6 +95,9 @@ export const NUMBER_MAX = 9e18
  */
 export const HOLE = 7.888609052210118e-31
 
+/** The largest value of a byte. Bounds of 0 and this value declare an image. */
+export const BYTE_MAX = 255
+
 /** A part may have holes if two neighbouring axes are at least this long. Most tables are narrower. */
 export const HOLES_SIDE_MIN = 12
 

@@ -11,6 +11,7 @@ import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
+import { isNameOf } from '../wrappers/spans.ts'
 import { statedBounds } from './bounds.ts'
 import { describedVector } from './described.ts'
 import { formsOf, integerParts } from './integers.ts'
@@ -44,7 +45,7 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
     const spaces = {
       ...parts,
       // A Tuple has an empty Box in the place of a part that is left out.
-      observation: parts.observation.filter(([name]) => !leftOut.some((other) => `${other}.`.startsWith(`${name}.`))),
+      observation: parts.observation.filter(([name]) => !leftOut.some((other) => isNameOf(name, other))),
       masked: vector.actionMasks !== undefined,
       timeLimit: timeLimit as number | null,
       // Each distinct range is listed once, so that the text does not depend on the padded length of a Sequence.
@@ -71,8 +72,9 @@ export function trainedEnvironment(
 }
 
 /**
- * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order and without those of the critics, its observations get the
- * same offsets, and its actions are read in the same way. Masked actions keep their order, because a flat action mask has no names.
+ * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order and without those of the
+ * critics, its observations get the same offsets, and its actions are read in the same way. Masked actions keep their order, because a
+ * flat action mask has no names.
  */
 export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
   const options = withTrainedBounds(trained, id, {

@@ -1,4 +1,5 @@
 /** Pure functions that measure the channels of an image over a few frames (pixels.ts), and choose their scales. */
+import { BYTE_MAX } from '../limits.ts'
 import { LINEAR_UP_TO } from '../wrappers/image-scale.ts'
 
 type Frames = readonly Float32Array[]
@@ -22,8 +23,6 @@ export interface Channel {
   readonly low: number
   readonly high: number
 }
-
-const BYTE_MAX = 255
 
 /** The median is taken from about this many values. */
 const SAMPLED_VALUES = 4_096

@@ -7,7 +7,7 @@ import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'
 import { subtractOffsets, withOpenOffsets } from '../fit/offsets.ts'
-import { HOLE, NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
+import { BYTE_MAX, HOLE, NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom, tooManyRows } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
 import { holeTest, sequencesIn } from '../wrappers/spans.ts'
@@ -20,9 +20,9 @@ export interface ObservationForm {
   readonly space: BoxSpace
   /**
    * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws the error `observation` if the
-   * observation does not fit the space, or has a value that is non-finite or too large where it may not become HOLE. Throws `too_many_rows` if a sequence exceeds
-   * `maxRows`, unless `beyond` is given. Each sequence then appends one list to `beyond`, with the values of the rows that did not fit,
-   * without their presence flags.
+   * observation does not fit the space, or has a value that is non-finite or too large outside the `partsWithHoles`. Throws
+   * `too_many_rows` if a sequence exceeds `maxRows`, unless `beyond` is given. Each sequence then appends one list to `beyond`, with the
+   * values of the rows that did not fit, without their presence flags.
    */
   row(observation: unknown, beyond?: number[][]): Float32Array
 }
@@ -33,8 +33,6 @@ interface ExactForm extends ObservationForm {
 }
 
 type Write = Piece['write']
-
-const BYTE_MAX = 255
 
 /** The part name of an observation that is not a dict or a tuple. */
 const WHOLE = 'observation'
@@ -237,7 +235,10 @@ export function imageShape(axes: readonly number[]): { shape: readonly [number, 
   return { shape: turned ? [b, c, a] : [a, b, c], turned }
 }
 
-/** The image shape of a box, or null if the box is not an image. */
+/**
+ * The shape of a box that its space declares as an image, or else null. This fixes only the order of the flat observation, which stored
+ * policies depend on. learn/defaults/images.ts decides from the values which parts a new run reads as images.
+ */
 export function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
     const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`

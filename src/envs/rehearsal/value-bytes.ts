@@ -1,5 +1,7 @@
 /** Finds how many bytes the values of each large part of an observation need, from which the size of a replay buffer follows. */
+
 import { CODINGS, type Coding, FLOATS } from '../../util/codings.ts'
+import { BYTE_MAX } from '../limits.ts'
 import type { BoxSpace } from '../types.ts'
 import { axesOf, spansOf } from '../wrappers/spans.ts'
 
@@ -17,14 +19,14 @@ export class ValueBytesWatch {
     this.#parts = spansOf(space).map(({ from, size, shape }, i) => {
       const high = space.high.subarray(from, from + size).reduce((a, b) => Math.max(a, b), 0)
       // The integers of a vector may be counts that grow later, unless its bounds rule that out.
-      const mayGrow = high > 255 && shape.length < 2 && axesOf(space, i).length < 2
+      const mayGrow = high > BYTE_MAX && shape.length < 2 && axesOf(space, i).length < 2
       return size < LEAST_VALUES ? null : { from, size, high, codings: mayGrow ? [] : CODINGS.slice(0, FLOATS), varies: false }
     })
   }
 
   /** For each part, the bytes of one value, or null for a small part. A blank part proves nothing, so its bounds decide. */
   get valueBytes(): readonly (number | null)[] {
-    return this.#parts.map((part) => part && (part.varies || part.high === 255 ? (part.codings[0]?.bytes ?? 4) : 4))
+    return this.#parts.map((part) => part && (part.varies || part.high === BYTE_MAX ? (part.codings[0]?.bytes ?? 4) : 4))
   }
 
   /** Examines the first row of `observations`. */

@@ -1,12 +1,13 @@
 /**
- * Depth cameras report a pixel without a reading as NaN or infinity. An environment's side cannot know which parts a run reads as images,
- * so it writes HOLE for such values in every part whose shape an image could have. These functions watch the other parts of that shape.
+ * Depth cameras report a pixel without a reading as NaN or infinity. The code that flattens observations does not know which parts a run
+ * reads as images, so it writes HOLE for such values in every part whose shape an image could have. In a part that the run does not read as
+ * an image, a HOLE is a fault of the environment, and these functions find it.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { HOLE } from '../limits.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { changingObservations, forEnded, type Layer, overlay, type WrapContext } from './layer.ts'
-import { partsWithHoles, spansOf } from './spans.ts'
+import { partNames, partsWithHoles, spansOf } from './spans.ts'
 
 /** Training ends once this many episodes have had holes, if they are more than this share of all episodes. */
 const MOST_SPOILED = { episodes: 5, share: 0.1 }
@@ -34,7 +35,7 @@ export function watchHoles(
     for (const part of parts) {
       const start = row * space.low.length + spans[part]!.from
       if (findings[row] !== undefined || !values.subarray(start, start + spans[part]!.size).includes(HOLE)) continue
-      findings[row] = `returned NaN or infinity in "${space.parts?.[part]?.name ?? 'observation'}", which the wrapper image does not read`
+      findings[row] = `returned NaN or infinity in "${partNames(space)[part]}", which the wrapper image does not read`
       found?.(findings[row])
     }
   })

@@ -1,7 +1,7 @@
 /** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
 import type { SequenceFacts } from '../../ports/policy.ts'
 import { HOLES_SIDE_MIN } from '../limits.ts'
-import type { BoxSpace } from '../types.ts'
+import type { BoxSpace, ObservationPart } from '../types.ts'
 
 /** The shape of a table that is normalised by column: all rows share one mean and variance for each column. */
 export interface Rows {
@@ -35,6 +35,25 @@ export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
     from += size
     return span
   })
+}
+
+/** Whether the part is an image of a camera. A grid gets convolutions too, but its cells are a board's. */
+export function isCamera(part: ObservationPart | undefined): boolean {
+  return part?.kind === 'picture' && !part.isGrid
+}
+
+export function isActorCamera(part: ObservationPart | undefined): boolean {
+  return isCamera(part) && !part!.isCriticOnly
+}
+
+/** The name of each part, as settings and messages have it. */
+export function partNames({ parts = [{ name: '' }] }: { readonly parts?: readonly { readonly name: string }[] }): string[] {
+  return parts.map(({ name }) => name || 'observation')
+}
+
+/** Whether the user's `name` means this part, or a dictionary that holds it. */
+export function isNameOf(name: string, part: string): boolean {
+  return part === name || part.startsWith(`${name}.`)
 }
 
 /** The Sequences of an observation, in order. */

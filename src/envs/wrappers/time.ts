@@ -7,7 +7,7 @@ import { type Options, readOptions, requireCount, wrongOption } from '../options
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, ObservationPart, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
-import { spansOf } from './spans.ts'
+import { isActorCamera, partNames, spansOf } from './spans.ts'
 import { pushFrame, type StackedRun, stackedWidth } from './stacking.ts'
 
 /**
@@ -138,11 +138,6 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   return { environment }
 }
 
-/** The names by which the option `parts` of frameStack knows the parts of `space`. */
-export function partNames({ parts = [{ name: '' }] }: { readonly parts?: readonly { readonly name: string }[] }): string[] {
-  return parts.map(({ name }) => name || 'observation')
-}
-
 /**
  * The number of frames that frameStack keeps of each part. The option `parts` gives that number by name, and the other parts get one frame.
  * Without `parts`, all images get `frames` frames (default 4), or all parts if there is no image; a grid is no image. The part that the
@@ -155,11 +150,10 @@ export function framesOfParts(space: BoxSpace, { parts: named, ...options }: Opt
     requireCount('frameStack', name, count)
   const unknown = [...counts.keys()].find((name) => !names.includes(name))
   if (unknown !== undefined) throw wrongOption('frameStack', 'parts', `names "${unknown}", but the parts are ${names.join(', ')}`)
-  const isImage = (part?: ObservationPart) => part?.kind === 'picture' && !part.isGrid && !part.isCriticOnly
   return names.map((name, i) => {
     const part = space.parts?.[i]
     if (part?.isAction || part?.isCriticOnly) return part.isAction ? actions : 1
-    return named !== undefined ? (counts.get(name) ?? 1) : isImage(part) || !space.parts?.some(isImage) ? frames : 1
+    return named !== undefined ? (counts.get(name) ?? 1) : isActorCamera(part) || !space.parts?.some(isActorCamera) ? frames : 1
   })
 }
 

@@ -2,9 +2,10 @@
  * The observations of a rollout, by row. They are either one array of floats, or a `FrameStore`, which keeps each frame of a camera once
  * and scales and stacks it when it is read. Both give the same bits.
  */
+
 import type { BoxSpace } from '../../envs/types.ts'
+import { isCamera } from '../../envs/wrappers/spans.ts'
 import { FrameStore } from '../frames/store.ts'
-import { isCamera } from '../networks/pictures.ts'
 
 /** Smaller observations stay floats, because decoding them would take a noticeable part of the time that their network takes. */
 const LEAST_STORED_VALUES = 257

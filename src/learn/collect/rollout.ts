@@ -113,7 +113,9 @@ export class Rollout {
     this.gamma = options.gamma
     this.#experience = experience
     // Pieces are not used if workers step at their own pace (`split`), because they would wait for each other at the end of every piece.
-    const inPieces = !lagging && !environment.split && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
+    // A store of frames is taken over whole, so it cannot be filled in pieces.
+    const inPieces =
+      !lagging && !stored && !environment.split && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
     this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
     this.#collector =
       before === null

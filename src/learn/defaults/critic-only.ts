@@ -5,7 +5,7 @@ import { withoutTrials } from '../../envs/trials/option.ts'
 import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { actorSpans, criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { openVectors, spansOf } from '../../envs/wrappers/spans.ts'
+import { isNameOf, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
@@ -23,15 +23,14 @@ export function criticOnlyMarks(task: Named): WrapperUse[] {
   const space = requireParts(task)
   const names = space.parts!.map(({ name }) => name)
   const keys = task.criticOnly ?? given.map(({ part }) => names[part] ?? String(part))
-  const isIn = (name: string, key: string): boolean => name === key || name.startsWith(`${key}.`)
-  const unknown = keys.filter((key) => !names.some((name) => isIn(name, key)))
+  const unknown = keys.filter((key) => !names.some((name) => isNameOf(key, name)))
   if (unknown.length > 0)
     throw refusal(`names "${unknown.join('", "')}", which the observation does not have; its parts are ${names.join(', ')}`)
   let end = 0
   const marks = spansOf(space).flatMap(({ size: floats, rows }, part) => {
     const [name, size] = [names[part]!, rows?.isSequence ? rows.columns : floats]
     end += size
-    return keys.some((key) => isIn(name, key)) ? { id: 'criticOnly', options: { part, name, from: end - size, size } } : []
+    return keys.some((key) => isNameOf(key, name)) ? { id: 'criticOnly', options: { part, name, from: end - size, size } } : []
   })
   if (marks.length === names.length)
     throw refusal(`names every part of the observation (${names.join(', ')}), so the actor would see nothing; leave it at least one`)

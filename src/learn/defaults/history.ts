@@ -2,9 +2,9 @@
 import { goalLayout } from '../../envs/goals/layout.ts'
 import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { boundsWithin, type Reach } from '../../envs/wrappers/actions.ts'
-import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
+import { axesOf, isActorCamera, isCamera, isNameOf, partNames, spansOf } from '../../envs/wrappers/spans.ts'
 import { stackedWidth } from '../../envs/wrappers/stacking.ts'
-import { framesOfParts, partNames, stackedRuns } from '../../envs/wrappers/time.ts'
+import { framesOfParts, stackedRuns } from '../../envs/wrappers/time.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import { assignedName } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
@@ -93,10 +93,10 @@ export function suitedFrames(
 ): readonly number[] {
   const { parts } = space
   if (parts === undefined) return [frames]
-  const hasCamera = parts.some(({ kind, isGrid, isCriticOnly }) => kind === 'picture' && !isGrid && !isCriticOnly)
+  const hasCamera = parts.some(isActorCamera)
   const goals = hyperparameters.hindsight === true ? goalParts(space) : []
   return parts.map((part, i) => {
-    const isStacked = isDefault && part.kind === 'picture' && !part.isGrid && !needsFrames({ ...space, parts: [part] }, [])
+    const isStacked = isDefault && isCamera(part) && !needsFrames({ ...space, parts: [part] }, [])
     const isUnsuited = part.table || part.isSequence || part.isCopy || goals.includes(i) || isStacked
     return part.isCriticOnly || (hasCamera && isUnsuited) ? 1 : frames
   })
@@ -115,14 +115,9 @@ export function stacksGoals(wrappers: readonly WrapperUse[], inner: VectorEnviro
 
 /** Whether the `chosen` stack would cover a Box of rows and columns, which is then no table. Beside an image, only its name stacks it. */
 export function stacksRows(space: BoxSpace, chosen: NonNullable<Task['frameStack']>): boolean {
-  if (typeof chosen === 'number') return chosen > 1 && !space.parts?.some(({ kind, isCriticOnly }) => kind === 'picture' && !isCriticOnly)
+  if (typeof chosen === 'number') return chosen > 1 && !space.parts?.some(isActorCamera)
   const isNamed = (part: string): boolean => Object.entries(chosen).some(([name, frames]) => frames > 1 && isNameOf(name, part))
   return partNames(space).some((part, i) => axesOf(space, i).length === 2 && isNamed(part))
-}
-
-/** Whether the user's `name` means this part, or a dictionary that holds it. */
-function isNameOf(name: string, part: string): boolean {
-  return part === name || part.startsWith(`${name}.`)
 }
 
 function namedFrames(space: BoxSpace, named: Readonly<Record<string, number>>): readonly number[] {
@@ -138,7 +133,10 @@ function namedFrames(space: BoxSpace, named: Readonly<Record<string, number>>): 
   return all.map((part) => (read.includes(part) ? (named[names.find((name) => isNameOf(name, part)) ?? ''] ?? 1) : 1))
 }
 
-/** Returns `wrappers` with a history of `frames` for each part of the observation, and of the last `actions` actions, which need lastAction among them. */
+/**
+ * Returns `wrappers` with a history of `frames` for each part of the observation, and of the last `actions` actions. Unless `actions` is 0,
+ * `wrappers` must include lastAction.
+ */
 export function withStack(
   wrappers: readonly WrapperUse[],
   inner: VectorEnvironment,
@@ -161,7 +159,10 @@ export function withStack(
   return others.toSpliced(place < 0 ? others.length : Math.max(place, others.findLastIndex(({ id }) => id === 'grid') + 1), 0, ...stack)
 }
 
-/** The history has the scale in which the policy explores. The manifest states that scale, so it outlasts a change of the bounds. */
+/**
+ * The last actions are scaled to the range in which the policy explores. The wrapper's options state that range, so the policy's inputs
+ * keep their meaning if the environment's bounds change later.
+ */
 function lastActionFor(wrappers: readonly WrapperUse[], task: Task, inner: VectorEnvironment): WrapperUse {
   const reach = wrappers.find(({ id }) => id === 'rescaleAction')?.options.reach as Reach | undefined
   const bounds = boundsWithin(boundedActions(wrappers, inner), reach ?? squashedReach(task))

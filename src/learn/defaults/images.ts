@@ -2,13 +2,13 @@
  * Decides which parts of an observation are images, and with which axes and scale, from their spaces and their measured values. The
  * remaining parts are tables, grids or vectors (shapes.ts). These pure functions never read the environment's name.
  */
-import { GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
+import { BYTE_MAX, GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
 import type { Pixels } from '../../envs/module/content-types.ts'
 import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes } from '../../envs/module/pixels.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { unmendedParts } from '../../envs/wrappers/holes.ts'
-import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
+import { axesOf, isActorCamera, partNames, spansOf } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -30,8 +30,6 @@ const MOST_UNSTACKED_CHANNELS = 6
 
 /** Without the wrapper `image`, an image with more channels than this is taken for stacked frames. */
 const COLOUR_CHANNELS = 3
-
-const BYTE_MAX = 255
 
 /** What is known about the values of a task's observations. */
 export function seenIn({ survey, environment, environmentOptions }: Task): Seen {
@@ -116,7 +114,7 @@ function wrapperFor(
 ): WrapperUse {
   if (pixels === undefined && !Number.isFinite(high - low)) {
     const own = `image:part=${part}:height=${height}:width=${width}:planes=${planes}:centre=C:spread=S`
-    const message = `"${nameOf(space, part)}" is read as an image, but it has no finite bounds and none of its values was seen, so its scale is unknown; give its space bounds, or state the usual value C and the contrast S (${assignment('wrappers', own)}).`
+    const message = `"${partNames(space)[part]}" is read as an image, but it has no finite bounds and none of its values was seen, so its scale is unknown; give its space bounds, or state the usual value C and the contrast S (${assignment('wrappers', own)}).`
     throw new GrapevineError('usage', 'local', message)
   }
   const { frames, centre, spread, fill } = pixels ?? {
@@ -130,15 +128,12 @@ function wrapperFor(
   return { id: 'image', options: { part, height, width, ...(planes > 1 && { planes }), ...(frames > 1 && { frames }), ...scale } }
 }
 
-function nameOf({ parts }: BoxSpace, part: number): string {
-  return parts?.[part]?.name ?? 'observation'
-}
-
 /** Whether there is a camera image whose earlier frames may show motion. */
 export function needsFrames({ parts = [] }: BoxSpace, seen: Seen): boolean {
-  return parts.some(({ kind, shape, isGrid, isCriticOnly, ownFrames }, part) => {
+  return parts.some((part, i) => {
+    const { shape, ownFrames } = part
     const isOneFrame = ownFrames === undefined ? shape[2]! <= COLOUR_CHANNELS : ownFrames === 1 && shape[2]! <= MOST_UNSTACKED_CHANNELS
-    return kind === 'picture' && !isGrid && !isCriticOnly && isOneFrame && !seen[part]?.hasUnrelatedFrames
+    return isActorCamera(part) && isOneFrame && !seen[i]?.hasUnrelatedFrames
   })
 }
 
@@ -146,5 +141,5 @@ export function needsFrames({ parts = [] }: BoxSpace, seen: Seen): boolean {
 export function holesProblem(space: BoxSpace, seen: Seen, wrappers: readonly WrapperUse[]): string | null {
   const part = unmendedParts(space, wrappers).find((each) => seen[each]?.hasHoles)
   if (part === undefined) return null
-  return `The environment returned NaN or infinity in "${nameOf(space, part)}", and only an image may have values that are not finite. Return finite numbers, or if this is an image, use ${assignment('observationLayout', 'image')} with the default wrappers and layers.`
+  return `The environment returned NaN or infinity in "${partNames(space)[part]}", and only an image may have values that are not finite. Return finite numbers, or if this is an image, use ${assignment('observationLayout', 'image')} with the default wrappers and layers.`
 }

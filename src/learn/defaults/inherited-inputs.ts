@@ -1,7 +1,7 @@
 /**
- * Fits a trained policy to an observation that has gained, lost or renamed parts, such as a robot's sensors, or to another history. Every input keeps its weights,
- * its statistics and its stacked frames, and a new one begins with weights of zero, so the policy acts as before. The result looks as if it
- * had been trained on the new observation, and inherited.ts takes it from there.
+ * Fits a trained policy to an observation that has gained, lost or renamed parts, such as a robot's sensors, or to another history. Every
+ * input keeps its weights, its statistics and its stacked frames, and a new one begins with weights of zero, so the policy acts as before.
+ * The result looks as if it had been trained on the new observation, and inherited.ts takes it from there.
  */
 
 import { describedVector } from '../../envs/fit/described.ts'

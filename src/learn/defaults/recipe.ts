@@ -5,6 +5,7 @@
 
 import { choicesOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
+import { isCamera } from '../../envs/wrappers/spans.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { log, pow } from '../../util/maths.ts'
@@ -12,7 +13,7 @@ import type { Preset } from '../algorithms/definition.ts'
 import { storesFrames } from '../collect/observation-rows.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
-import { hasPicture, isCamera } from '../networks/pictures.ts'
+import { hasPicture } from '../networks/pictures.ts'
 import { hasTables, isTable, numbersOfRow } from '../networks/tables.ts'
 import { fragmentInMemory, LEAST_CAMERA_ROLLOUT, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
@@ -205,7 +206,7 @@ function firstLogStd(actions: number): number {
 function pictureValues({ observationSpace: space, isFlags }: Situation): Values | null {
   if (!hasPicture(space)) return null
   const { parts = [], high } = space
-  const isSmallGrid = high.length <= GRID_VALUES && parts.every((part) => part.kind !== 'picture' || part.isGrid)
+  const isSmallGrid = high.length <= GRID_VALUES && !parts.some(isCamera)
   if (!isSmallGrid) return IMAGE
   return isFlags ? GRID : null
 }

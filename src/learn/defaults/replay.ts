@@ -1,9 +1,10 @@
 /** Fits the general presets of SAC and Ape-X to a run. */
+
 import type { VectorEnvironment } from '../../envs/types.ts'
+import { isCamera } from '../../envs/wrappers/spans.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
-import { isCamera } from '../networks/pictures.ts'
 import type { Task } from '../task.ts'
 
 type Values = Readonly<Record<string, HyperValue>>

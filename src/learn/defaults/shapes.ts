@@ -3,7 +3,7 @@
  * environment's name.
  */
 import { MAX_NETWORK_PARTS } from '../../engines/layout/limits.ts'
-import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
+import { BYTE_MAX, GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
 import type { Contents } from '../../envs/module/content-types.ts'
 import { imageShape } from '../../envs/module/observing.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
@@ -33,8 +33,6 @@ const WIDE_FROM_SIDE = 6
 /** Values up to this magnitude can be codes for a cell's content. Codes are divided by at most CODE_SCALE. */
 const LARGEST_CODE = 32
 const CODE_SCALE = 4
-
-const BYTE_MAX = 255
 
 export interface Grids {
   /** The grid wrappers with a known scale. They come before all other wrappers. */

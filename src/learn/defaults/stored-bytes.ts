@@ -1,6 +1,6 @@
 /** The memory that one stored observation of a new run takes, and the replay buffer that follows from it. */
 import type { BoxSpace } from '../../envs/types.ts'
-import { normalisedSpans } from '../../envs/wrappers/spans.ts'
+import { isCamera, normalisedSpans } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { type PlanarPart, storeBytes } from '../frames/layout.ts'
@@ -29,7 +29,7 @@ export function observationBytesOf(task: Task, space: BoxSpace, wrappers: readon
   // Without the wrapper `image`, only the rehearsal knows of frames that the environment stacks. A store finds them all the same.
   const parts = space.parts?.map((part, i) => ({
     ...part,
-    ownFrames: part.ownFrames ?? (part.kind === 'picture' && !part.isGrid ? task.survey?.contents?.[i]?.pixels?.frames : undefined) ?? 1,
+    ownFrames: part.ownFrames ?? (isCamera(part) ? task.survey?.contents?.[i]?.pixels?.frames : undefined) ?? 1,
   }))
   const bytes = Math.ceil(storeBytes({ ...space, ...(parts && { parts }) }, 1, valueBytes))
   return bytes < space.low.length * Float32Array.BYTES_PER_ELEMENT ? bytes : undefined

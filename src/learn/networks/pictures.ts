@@ -4,7 +4,7 @@
  */
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
-import { spansOf } from '../../envs/wrappers/spans.ts'
+import { isActorCamera, isCamera, spansOf } from '../../envs/wrappers/spans.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 import { sumOf } from '../../util/numbers.ts'
 import { product } from '../../util/shapes.ts'
@@ -83,10 +83,6 @@ export function hasPicture({ shape, parts }: BoxSpace): boolean {
   return parts?.some(({ kind }) => kind === 'picture') ?? shape.length === 3
 }
 
-export function isCamera({ kind, isGrid }: ObservationPart): boolean {
-  return kind === 'picture' && !isGrid
-}
-
 /** Relabels image parts as vectors, for a network without convolutions. */
 export function withoutPictures(space: BoxSpace): BoxSpace {
   return space.parts
@@ -100,7 +96,7 @@ export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
 
 /** The actor's `parts` as SAC's critics read them: a camera's image through the actor's encoder, and the rest through their own layers. */
 export function sharingCameras(parts: readonly PartSpec[], space: BoxSpace): readonly PartSpec[] {
-  const cameras = spansOf(space).filter(({ isCriticOnly }, i) => !isCriticOnly && space.parts !== undefined && isCamera(space.parts[i]!))
+  const cameras = spansOf(space).filter((_, i) => isActorCamera(space.parts?.[i]))
   let end = 0
   return parts.map(({ isCriticOnly: _, ...part }) => {
     const start = end

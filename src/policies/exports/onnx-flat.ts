@@ -1,9 +1,9 @@
 /**
  * The flat inputs of an ONNX model (onnx.ts), whose caller flattens observations and stacks frames.
  *
- * `observation` has every part but the Sequences, each with its frames joined, and then the last actions. A Sequence is an input [batch, rows, columns] without flags
- * or padding, which is named `observation` if there is no other part, and otherwise `observation.NAME`. If the policy has `offsets`, these
- * inputs are float64.
+ * `observation` has every part but the Sequences, each with its frames joined, and then the last actions. A Sequence is an input
+ * [batch, rows, columns] without flags or padding, which is named `observation` if there is no other part, and otherwise
+ * `observation.NAME`. If the policy has `offsets`, these inputs are float64.
  */
 import { actionRowSize } from '../../envs/wrappers/action-row.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'

@@ -3,9 +3,8 @@
  * move together, and the pixels at the edges are repeated. [DrQ: Kostrikov et al. 2020, arXiv 2004.13649]
  */
 import type { BoxSpace } from '../../../envs/types.ts'
-import { spansOf } from '../../../envs/wrappers/spans.ts'
+import { isCamera, spansOf } from '../../../envs/wrappers/spans.ts'
 import type { SeededRandom } from '../../../util/random.ts'
-import { isCamera } from '../../networks/pictures.ts'
 
 /**
  * The share of the schedules in which images are shifted. Shifts blur where things are in the image, so the rest of the run learns from
@@ -17,7 +16,7 @@ export const SHIFTED_SHARE = 0.85
 export function shiftImages(observations: Float32Array, space: BoxSpace, share: number, random: SeededRandom): void {
   const draw = (side: number) => random.below(2 * Math.round(share * side) + 1) - Math.round(share * side)
   for (const [i, { from, size, shape }] of spansOf(space).entries()) {
-    if (space.parts === undefined || !isCamera(space.parts[i]!)) continue
+    if (!isCamera(space.parts?.[i])) continue
     for (let at = from; at < observations.length; at += space.low.length)
       shift(observations.subarray(at, at + size), shape, draw(shape[0]!), draw(shape[1]!))
   }

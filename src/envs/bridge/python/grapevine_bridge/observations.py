@@ -57,7 +57,7 @@ def bounds(low, high):
 
 
 def picture_axes(space):
-    """The order in which its axes are height, width, channels; None where the box is no picture."""
+    """The order that makes the axes height, width, channels, or None unless the Box declares an image (`pictureOf` in envs/module/observing.ts)."""
     shape = space.shape
     if len(shape) not in (2, 3) or not (numpy.all(space.low == 0) and numpy.all(space.high == 255)):
         return None
