@@ -169,8 +169,8 @@ test('what cannot be learned from is refused in a sentence', () => {
     [{ a: 2, b: [0, 0] }, /returned 2 as "a", which is none of 0 to 1/],
     [{ a: 0, b: [0] }, /returned "b" of 1 numbers, but its space has 2/],
     [{ a: 0 }, /returned an observation without "b"/],
-    [{ a: 0, b: [0, Number.NaN] }, /^Element 3 of the environment's observation is NaN, not a finite number\.$/],
-    [{ a: 0, b: [1e30, 0] }, /^Element 2 .* is 1.*e\+30, too large to learn from\.$/],
+    [{ a: 0, b: [0, Number.NaN] }, /^Element 1 in "b" of the environment's observation is NaN, not a finite number\.$/],
+    [{ a: 0, b: [1e30, 0] }, /^Element 0 in "b" .* is 1.*e\+30, too large to learn from\.$/],
   ]
   for (const [value, message] of bad) assert.throws(() => form.row(value), { code: 'observation', message })
 })

@@ -99,7 +99,7 @@ class Images(unittest.TestCase):
 
     def test_a_table_must_be_finite(self) -> None:
         policy, broken = self.trained("depth jobs", n_envs=2), Robot("depth jobs", breaks_at=0)
-        with self.assertRaisesRegex(ValueError, "Element 231 .* not a finite number"):
+        with self.assertRaisesRegex(ValueError, 'Element 39 in "jobs" .* not a finite number'):
             policy.predict(broken.reset(seed=0)[0])
         with self.assertRaisesRegex((ValueError, grapevine.TrainingError), 'failed in episode.*NaN or infinity in "jobs"'):
             policy.evaluate(env=Robot("depth jobs", breaks_at=3), episodes=2)

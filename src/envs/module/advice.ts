@@ -1,7 +1,9 @@
 /** Advice about an environment that is valid but may be hard to train on, based on a sample of random steps. */
+
 import { assignment } from '../../util/advice.ts'
 import { CHECK_STEPS, LARGE_OBSERVATION, SLOW_STEP_MS } from '../limits.ts'
 import type { BoxSpace, Space } from '../types.ts'
+import { elementText } from '../wrappers/spans.ts'
 import type { Sample } from './sample.ts'
 
 export interface Trained {
@@ -29,7 +31,7 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
   const far = highest.findIndex((value, i) => Math.max(value, -lowest[i]!) > LARGE_OBSERVATION)
   if (far >= 0 && !observationSpace.parts?.some(({ kind }) => kind === 'picture'))
     messages.push(
-      `Observations are large (element ${far} from ${rounded(lowest[far]!)} to ${rounded(highest[far]!)}): leave normaliseObservations among the wrappers.`,
+      `Observations are large (element ${elementText(observationSpace, far)} from ${rounded(lowest[far]!)} to ${rounded(highest[far]!)}): leave normaliseObservations among the wrappers.`,
     )
   if (lowest.every((value, i) => value === highest[i]))
     messages.push('The observation never changed: a policy cannot distinguish one state from another.')

@@ -5,10 +5,11 @@
 import { FAR_OUTSIDE_WIDTHS } from '../limits.ts'
 import { paddingIn } from '../spaces.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
-import { normalisedSpans } from '../wrappers/spans.ts'
+import { elementText, normalisedSpans } from '../wrappers/spans.ts'
 
 export interface Outside {
-  readonly element: number
+  /** As `elementText` gives it. */
+  readonly element: string
   readonly value: number
   readonly low: number
   readonly high: number
@@ -37,7 +38,14 @@ export function worstOutside(space: BoxSpace, observation: Float32Array, worst: 
   }
   if (element < 0) return worst
   const normalisable = normalisedSpans(space).some(({ from, size }) => element >= from && element < from + size)
-  return { element, value: observation[element]!, low: space.low[element]!, high: space.high[element]!, excess: most, normalisable }
+  return {
+    element: elementText(space, element),
+    value: observation[element]!,
+    low: space.low[element]!,
+    high: space.high[element]!,
+    excess: most,
+    normalisable,
+  }
 }
 
 /** Tracks the element farthest outside its bounds over all observations of a vector environment, including final observations. */

@@ -10,7 +10,7 @@ import { subtractOffsets, withOpenOffsets } from '../fit/offsets.ts'
 import { BYTE_MAX, HOLE, NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom, tooManyRows } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
-import { holeTest, sequencesIn } from '../wrappers/spans.ts'
+import { elementText, holeTest, sequencesIn } from '../wrappers/spans.ts'
 import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
 import { type Cell, type Piece, type RowsError, sequencePiece, unsetRows, widthOf } from './sequences.ts'
@@ -98,7 +98,7 @@ function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsErr
     }
     let mended = row
     for (let i = nextWrong(row, 0); i >= 0; i = nextWrong(row, i + 1)) {
-      if (!mayBeHole(i)) throw noNumber(row, i)
+      if (!mayBeHole(i)) throw noNumber(row, i, elementText(space, i))
       // The environment's own array stays as it is.
       if (mended === observation) mended = row.slice() as Row
       mended[i] = HOLE
@@ -282,7 +282,9 @@ function nextWrong(row: ArrayLike<number>, start: number): number {
   return -1
 }
 
-function noNumber(row: ArrayLike<number>, i: number): GrapevineError {
+function noNumber(row: ArrayLike<number>, i: number, element = String(i)): GrapevineError {
   const why = Number.isFinite(row[i]) ? 'too large to learn from' : 'not a finite number'
-  return new GrapevineError('observation', 'local', `Element ${i} of the environment's observation is ${row[i]}, ${why}.`, { element: i })
+  return new GrapevineError('observation', 'local', `Element ${element} of the environment's observation is ${row[i]}, ${why}.`, {
+    element: i,
+  })
 }

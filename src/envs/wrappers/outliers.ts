@@ -7,7 +7,7 @@ import { refuseOptions } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { changingObservations, type Layer, overlay, type Screen, type WrapContext } from './layer.ts'
 import { Ranges, rangesOf, type ScreenClock } from './ranges.ts'
-import { spansOf } from './spans.ts'
+import { elementText, spansOf } from './spans.ts'
 
 /** An observation part with more elements than this counts as an image, and is not screened. */
 const MAX_SCREENED_VALUES = 1_024
@@ -27,7 +27,7 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   const clock: ScreenClock = { steps: new Float64Array(1), longestEpisode: new Float64Array(1) }
   const held = new Uint8Array(inner.count)
   const rewards = new Ranges('reward', [{ kind: 'vector', from: 0, size: 1, shape: [1] }], clock, training.warn, held)
-  const observations = new Ranges('observation', spans, clock, training.warn, held)
+  const observations = new Ranges('observation', spans, clock, training.warn, held, (at) => elementText(inner.observationSpace, at))
   const rawRewards = new Float32Array(inner.count)
   /** The step at which each row's episode began. */
   const began = new Float64Array(inner.count)

@@ -96,6 +96,7 @@ export class Ranges {
   readonly #clock: ScreenClock
   readonly #warn: (message: string) => void
   readonly #held: Uint8Array
+  readonly #elementText: (element: number) => string
   readonly #low: Float32Array
   readonly #high: Float32Array
   readonly #occasions: Uint8Array
@@ -113,6 +114,7 @@ export class Ranges {
     clock: ScreenClock,
     warn: (message: string) => void,
     held: Uint8Array,
+    elementText: (element: number) => string = String,
   ) {
     const count = spans.reduce((sum, span) => sum + rangesOf(span), 0)
     this.#kind = kind
@@ -120,6 +122,7 @@ export class Ranges {
     this.#clock = clock
     this.#warn = warn
     this.#held = held
+    this.#elementText = elementText
     this.#suspect = new Uint8Array(held.length)
     this.#low = new Float32Array(count).fill(Number.POSITIVE_INFINITY)
     this.#high = new Float32Array(count).fill(Number.NEGATIVE_INFINITY)
@@ -270,7 +273,8 @@ export class Ranges {
 
   #text(value: number, { low, high }: Range, element: number, earlier: string): string {
     const short = (number: number) => Number(number.toPrecision(4)).toLocaleString('en-US', { maximumSignificantDigits: 4 })
-    const what = this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${element} of an observation`
+    const what =
+      this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${this.#elementText(element)} of an observation`
     return `gave ${what}, although ${earlier} lay between ${short(low)} and ${short(high)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
   }
 }

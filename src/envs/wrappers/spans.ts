@@ -51,6 +51,13 @@ export function partNames({ parts = [{ name: '' }] }: { readonly parts?: readonl
   return parts.map(({ name }) => name || 'observation')
 }
 
+/** An index of the flat observation as messages give it: `3`, or `1 in "joints"` if there are several parts. */
+export function elementText(space: BoxSpace, index: number): string {
+  const spans = spansOf(space)
+  const part = spans.findLastIndex(({ from }) => from <= index)
+  return spans.length > 1 ? `${index - spans[part]!.from} in "${space.parts![part]!.name}"` : String(index)
+}
+
 /** Whether the user's `name` means this part, or a dictionary that holds it. */
 export function isNameOf(name: string, part: string): boolean {
   return part === name || part.startsWith(`${name}.`)

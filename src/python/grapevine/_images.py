@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -32,7 +32,7 @@ class ScaleImage:
         return out
 
 
-def require_numbers(x: np.ndarray, stages: Sequence[Mapping[str, Any]], is_single: bool) -> None:
+def require_numbers(x: np.ndarray, stages: Sequence[Mapping[str, Any]], is_single: bool, element_text: Callable[[int], str] = str) -> None:
     """Raises ValueError if a value of the observations `x` [batch, width] is not finite, unless one of the `stages` reads it as an image."""
     wrong = ~np.isfinite(x) | (x == HOLE)
     if not wrong.any():
@@ -42,4 +42,4 @@ def require_numbers(x: np.ndarray, stages: Sequence[Mapping[str, Any]], is_singl
             wrong[:, stage["from"] : stage["from"] + stage["size"]] = False
     for row, i in np.argwhere(wrong)[:1]:
         value = "NaN or infinite" if x[row, i] == HOLE else x[row, i]
-        raise ValueError(f"Element {i} of the observation{'' if is_single else f' in row {row}'} is {value}, not a finite number.")
+        raise ValueError(f"Element {element_text(i)} of the observation{'' if is_single else f' in row {row}'} is {value}, not a finite number.")

@@ -78,6 +78,12 @@ class Spaces:
         self.width: int = self._observations.width
         self._mask_key = MASK if has_mask(space, self.mask_layout) else None
 
+    def element_text(self, index: int) -> str:
+        """An index of a row of `width` values, with its part if there are several."""
+        from grapevine_bridge.observations import element_text
+
+        return str(element_text(self._observations, index))
+
     def masks_in(self, observation: Any) -> list[Any] | None:
         """The action masks that observations bring along, one for each row; None where they have none."""
         masks = None if self._mask_key is None else observation.get(self._mask_key)

@@ -260,7 +260,7 @@ class Policy:
         x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation, dtype_of(self.facts))
         if len(x) == 0:
             raise ValueError("The batch has no observation; give at least one.")
-        require_numbers(x if role is None else role.padded(x), self.facts["observe"], single)
+        require_numbers(x if role is None else role.padded(x), self.facts["observe"], single, spaces.element_text if spaces and role is None and x.shape[1] == spaces.width else str)
         x, beyond = less_offsets(*cut_to_capacity(x, self.facts), self.facts) if role is None else (x, [])
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:

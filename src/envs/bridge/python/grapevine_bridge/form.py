@@ -189,7 +189,7 @@ def found_mask(world, form, single=None):
             observations, infos = world.reset(attempt, None)
             first = next((at for at, seen in enumerate(observations) if seen is not None), 0)
             writers[world.seats[first]](0, observations[first])
-            require_numbers(row[0])
+            require_numbers(row[0], form.observations)
             world.first_observation = observations[first]
             break
         except TooManyRows:

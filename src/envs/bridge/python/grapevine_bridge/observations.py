@@ -94,13 +94,24 @@ def surely_numbers(numbers):
     return math.isfinite(numbers.dot(numbers))
 
 
-def require_numbers(numbers):
-    """Raises Trouble for a row with one that cannot be learned from."""
+def require_numbers(numbers, observations=None):
+    """Raises Trouble for a row with a value that cannot be learned from. The message names the part if the row is one of `observations`."""
     if surely_numbers(numbers):
         return
     wrong = numpy.flatnonzero(~(numpy.abs(numbers) <= NUMBER_MAX))
     if len(wrong) > 0:
-        raise Trouble(f"returned an observation whose element {wrong[0]} is {numbers[wrong[0]]}")
+        raise Trouble(f"returned an observation whose element {element_text(observations, wrong[0])} is {numbers[wrong[0]]}")
+
+
+def element_text(observations, index):
+    """As `elementText` in envs/wrappers/spans.ts: `3`, or `1 in "joints"` if there are several parts."""
+    parts = observations.described()["parts"] if observations else ()
+    for part in parts if len(parts) > 1 else ():
+        size = math.prod(part["shape"])
+        if index < size:
+            return f'{index} in "{part["name"]}"'
+        index -= size
+    return str(index)
 
 
 def rows_without(flags):

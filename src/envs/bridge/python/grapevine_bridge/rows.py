@@ -422,7 +422,7 @@ class Rows:
     def require_numbers(self, at):
         if self.checks:
             for row in range(at * self.agents, (at + 1) * self.agents):
-                require_numbers(self.observations[row])
+                require_numbers(self.observations[row], self.form.observations)
 
     def pack_finals(self):
         """Moves the final observations together, in the order of the rows; those of lost episodes are the other side's to fill."""

@@ -120,7 +120,7 @@ class Batch:
         try:
             self._write_final(row, observation)
             if self.finals.dtype.kind == "f":
-                require_numbers(self.finals[row])
+                require_numbers(self.finals[row], self._form.observations)
             if source := self._form.mask:
                 # The method would answer for the next episode.
                 mask = None if source == "method" else (info if source == "info" else observation).get(MASK)

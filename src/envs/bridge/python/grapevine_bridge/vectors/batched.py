@@ -13,7 +13,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from ..masks import BadMask, MaskLayout
-from ..observations import rows_without, surely_numbers, wrong
+from ..observations import element_text, rows_without, surely_numbers, wrong
 from ..refusal import Trouble
 from ..rewards import NUMBER_MAX
 from ..sequences import SequencePart
@@ -80,7 +80,7 @@ def write_observations(observations: Any, batch: Any, out: Array) -> Reasons:
         usable = numpy.abs(out) <= NUMBER_MAX
         for row in rows_without(usable):
             element = usable[row].argmin()
-            reasons[row] = f"returned an observation whose element {element} is {out[row, element]}"
+            reasons[row] = f"returned an observation whose element {element_text(observations, element)} is {out[row, element]}"
     return reasons
 
 
