@@ -6,6 +6,7 @@ import types
 import unittest
 from pathlib import Path
 
+import gymnasium
 import numpy as np
 from grapevine._spaces import find_bridge
 from grapevine.policy import load_policy
@@ -97,6 +98,28 @@ class Vectors(unittest.TestCase):
             policy, space = policy_for(vector["name"])
             actions = [policy.predict(np.zeros(1), action_masks=native(space, vector["mask"]))[0] for _ in range(SAMPLES)]
             self.assertEqual(seen_flags(space, actions), vector["flags"].replace(" ", ""), vector["name"])
+
+
+class Described(unittest.TestCase):
+    def test_a_single_instance_has_late_masks_only_if_its_methods_or_its_run_say_so(self):
+        """This file mentions action_mask, which is no reason to ask for masks."""
+        find_bridge()
+        from grapevine_bridge.form import Form, found_mask
+        from grapevine_bridge.worlds import world_of
+
+        class Plain(gymnasium.Env):
+            observation_space, action_space = SEEN, spaces.Discrete(2)
+
+            def reset(self, *, seed=None, options=None):
+                return np.zeros(1, SEEN.dtype), {}
+
+        class Late(Plain):
+            def step(self, action):
+                return np.zeros(1, SEEN.dtype), 0.0, False, False, {"action_mask": [1, 0]}
+
+        for env, single, source in (Plain(), {}, None), (Plain(), {"masked": True}, "info"), (Late(), {}, "info"):
+            world = world_of(env, None, False)
+            self.assertEqual(found_mask(world, Form(world, None), single), source)
 
 
 class Policies(unittest.TestCase):

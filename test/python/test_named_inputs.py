@@ -77,9 +77,6 @@ def at(value: Any, key: Sequence[Any]) -> Any:
 
 def named_input(described: dict[str, Any], observation: Any) -> Any:
     """No cast is made, so ONNX Runtime checks that the model takes the environment's own type."""
-    if "key" not in described:
-        # The mask of an environment that gives none allows every action.
-        return np.ones((1, *described["shape"]), bool)
     value = at(observation, described["key"])
     if not described["shape"] or not isinstance(described["shape"][0], str):
         return np.asarray(value)[None]

@@ -22,7 +22,7 @@ from .clipped import DECLARED_BOUNDS, enforced_space
 from .first_offsets import first_offsets, first_values
 from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
-from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
+from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask, uses_mask_key
 from .observations import OFFSETS, require_numbers
 from .order import PART_ORDER, PARTS_LEFT_OUT, spaces_in_order, without_parts
 from .refusal import Refusal, Trouble, reason_of
@@ -217,7 +217,7 @@ def found_mask(world, form, single=None):
         return "observation"
     if says_mask(infos):
         return "info"
-    if may_give_masks(world.env) and (masks_come_later(world, form) if single is None else single.get("masked", True)):
+    if may_give_masks(world.env) and (masks_come_later(world, form) if single is None else single.get("masked", uses_mask_key(world.env))):
         return "info"
     return "padding" if form.is_padded and form.actions.needs_masks else None
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 import numpy
@@ -64,19 +65,31 @@ def says_mask(infos: Sequence[Any]) -> bool:
 
 def may_give_masks(env: Any) -> bool:
     """Whether the file of the environment's class, or of a wrapper around it, has the key of masks in it."""
-    while env is not None:
-        try:
-            if MASK in inspect.getsource(inspect.getmodule(type(env)) or type(env)) and not _is_library(env):
+    for own in _classes_of(env):
+        # Raised if the class has no source to read.
+        with contextlib.suppress(OSError, TypeError):
+            if MASK in inspect.getsource(inspect.getmodule(own) or own):
                 return True
-        except (OSError, TypeError):
-            # It has no source to read.
-            pass
-        env = vars(env).get("env") or vars(env).get("aec_env")
     return False
 
 
-def _is_library(env: Any) -> bool:
-    return type(env).__module__.startswith(("gymnasium.", "pettingzoo.utils."))
+def uses_mask_key(env: Any) -> bool:
+    """Whether a method of the environment, or of a wrapper around it, has the key of masks in its code. This decides where no step may be played."""
+    members = (member for own in _classes_of(env) for base in own.__mro__ for member in vars(base).values())
+    return any(_holds_key(member.__code__) for member in members if inspect.isfunction(member))
+
+
+def _holds_key(constant: Any) -> bool:
+    inner = constant.co_consts if inspect.iscode(constant) else constant
+    return any(map(_holds_key, inner)) if isinstance(inner, tuple) else isinstance(inner, str) and inner == MASK
+
+
+def _classes_of(env: Any) -> Iterator[type]:
+    """The classes of the environment and its wrappers, without those of Gymnasium and of PettingZoo's utilities."""
+    while env is not None:
+        if not type(env).__module__.startswith(("gymnasium.", "pettingzoo.utils.")):
+            yield type(env)
+        env = vars(env).get("env") or vars(env).get("aec_env")
 
 
 def mask_of(source: str, world: Any, agent: int, observation: Any, info: Any) -> Any:
