@@ -9,7 +9,7 @@ import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
-import type { Contents } from './module/content-types.ts'
+import type { Glimpse } from './module/content-types.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
 
@@ -494,7 +494,7 @@ export interface EnvironmentSpec {
   /** For a Python environment that may not be rehearsed: the offsets (fit/offsets.ts) that its first observation calls for. */
   readonly firstOffsets?: Offsets | undefined
   /** For an environment that may not be rehearsed: what its first observation showed. */
-  readonly glimpse?: readonly (Contents | null)[] | undefined
+  readonly glimpse?: Glimpse | undefined
   /** The cost of a step on this machine, for a Python environment that was timed when Python first inspected it. */
   readonly stepCost?: StepCost | null
   /** The environment's numeric options by name. Absent if it has none, or does not declare them. */

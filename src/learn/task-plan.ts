@@ -76,7 +76,7 @@ export function planTask(task: Task): TaskPlan {
   const read = readsTables(task) ? seen.observationSpace : withoutTables(seen.observationSpace)
   const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
   requireSuitedSpaces(task, wrapped)
-  const observationBytes = observationBytesOf(task, seen.observationSpace, wrappers)
+  const observationBytes = observationBytesOf(task, inner.observationSpace, seen.observationSpace, wrappers)
   const storedBytes = observationBytes ?? seen.observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
   const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
   const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, marked.observationSpace, wrappers, storedBytes) : null

@@ -31,12 +31,12 @@ const ID = 'Toy/Noise'
 const [SIDE, FRAME] = [12, 144]
 
 /** Every frame differs from all others. Episodes are truncated after ten steps. */
-registerEnv(ID, ({ side = SIDE, channels = 1 }) => {
+registerEnv(ID, ({ side = SIDE, channels = 1, high = 255 }) => {
   const shape = [Number(side), Number(side), Number(channels)]
   let [random, steps] = [seededRandom(0), 0]
   const look = () => Uint8Array.from({ length: shape[0]! * shape[1]! * shape[2]! }, () => random.below(256))
   return {
-    observationSpace: { kind: 'box', shape, low: 0, high: 255, dtype: 'uint8' },
+    observationSpace: { kind: 'box', shape, low: 0, high: Number(high), dtype: 'uint8' },
     actionSpace: { kind: 'discrete', n: 2 },
     reset({ seed }: { seed?: number | null } = {}) {
       if (typeof seed === 'number') random = seededRandom(seed)
@@ -73,6 +73,13 @@ test('the default buffer follows from the size of one frame, and one that does n
   const large = planOverPreset(taskOf({ side: 84 }, { replayCapacity: 1e6 }))
   assert.throws(() => replayMegabytes(large), { code: 'replay_memory', message: /takes 6780 MiB.*buffer_size\) to 301443 or less/ })
   assert.equal(replayMegabytes(planOverPreset(taskOf({ side: 84 }, { replayCapacity: 301_443 }))), 2_146)
+})
+
+test('without a rehearsal, an image counts as bytes only if its bounds say so', () => {
+  const wrappers = [{ id: 'image', options: { height: 84, width: 84 } }, STACKED[1]!]
+  const capacity = (high: number) =>
+    planOverPreset(taskOf({ side: 84, high }, {}, { wrappers, survey: null })).hyperparameters.replayCapacity
+  assert.deepEqual([capacity(255), capacity(10_000)], [100_000, 38_016])
 })
 
 test("an entry without buffer_size gets 100,000 images, and keeps Stable-Baselines3's million where that fits", () => {

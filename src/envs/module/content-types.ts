@@ -13,6 +13,13 @@ export interface Contents extends RowFindings {
   readonly hasHoles?: true
 }
 
+/** What the first observation of an environment that may not be rehearsed shows about each part. */
+export interface Glimpse {
+  readonly contents: readonly (Contents | null)[]
+  /** The bytes that one value of the part needs (rehearsal/value-bytes.ts). */
+  readonly valueBytes: readonly (number | null)[]
+}
+
 export interface RowFindings {
   /** Set if the values of some column differ between the rows far more than they change over time within one row. */
   readonly hasUnlikeRows?: true

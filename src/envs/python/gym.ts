@@ -10,6 +10,7 @@ import { OFFSETS } from '../fit/offsets.ts'
 import { ContentsWatch } from '../module/contents.ts'
 import type { Options } from '../options.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
+import { ValueBytesWatch } from '../rehearsal/value-bytes.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
 import { TRIAL_EPISODES } from '../trials/option.ts'
 import type { EnvironmentSpec } from '../types.ts'
@@ -107,9 +108,11 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       const { firstObservation } = facts()
       if (firstObservation === undefined) return undefined
       const observations = new Float32Array(Uint8Array.from(inflateSync(Buffer.from(firstObservation, 'base64'))).buffer)
-      const watch = new ContentsWatch(observationSpaceOf(facts()))
+      const space = observationSpaceOf(facts())
+      const [watch, types] = [new ContentsWatch(space), new ValueBytesWatch(space)]
       watch.hear({ observations, terminated: Uint8Array.of(0), truncated: Uint8Array.of(0) })
-      return watch.contents
+      types.hear(observations)
+      return { contents: watch.contents, valueBytes: types.valueBytes }
     },
     get firstOffsets() {
       return facts().firstOffsets

@@ -3,7 +3,7 @@
  * remaining parts are tables, grids or vectors (shapes.ts). These pure functions never read the environment's name.
  */
 import { BYTE_MAX, GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
-import type { Pixels } from '../../envs/module/content-types.ts'
+import type { Glimpse, Pixels } from '../../envs/module/content-types.ts'
 import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes } from '../../envs/module/pixels.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
@@ -31,9 +31,10 @@ const MOST_UNSTACKED_CHANNELS = 6
 /** Without the wrapper `image`, an image with more channels than this is taken for stacked frames. */
 const COLOUR_CHANNELS = 3
 
-/** What is known about the values of a task's observations. */
-export function seenIn({ survey, environment, environmentOptions }: Task): Seen {
-  return survey?.contents ?? (survey === null ? findEnvironment(environment, environmentOptions).glimpse : undefined) ?? []
+/** What is known about the values of a task's observations, from its rehearsal or else from its first observation. */
+export function measuredIn({ survey, environment, environmentOptions }: Task): Glimpse {
+  const { contents = [], valueBytes = [] } = (survey === null ? findEnvironment(environment, environmentOptions).glimpse : survey) ?? {}
+  return { contents, valueBytes }
 }
 
 /** The `image` wrappers for an observation. Throws `usage` for an image whose scale is unknown. */

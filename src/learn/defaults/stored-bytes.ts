@@ -1,12 +1,14 @@
 /** The memory that one stored observation of a new run takes, and the replay buffer that follows from it. */
+import { BYTE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace } from '../../envs/types.ts'
-import { isCamera, normalisedSpans } from '../../envs/wrappers/spans.ts'
+import { isCamera, normalisedSpans, spansOf } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { type PlanarPart, storeBytes } from '../frames/layout.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_REPLAY_BYTES } from '../limits.ts'
 import { replayBytes } from '../replay/size.ts'
 import type { Task } from '../task.ts'
+import { measuredIn } from './images.ts'
 import { normalisationOf } from './normalisers.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
@@ -15,21 +17,24 @@ type Values = Readonly<Record<string, HyperValue>>
 const ENTRY_IMAGE_CAPACITY = 100_000
 
 /**
- * The bytes of one observation of the wrapped `space` in a store of frames, by the values that the rehearsal saw. Undefined unless that is
- * less than its floats take.
+ * The bytes of one observation of the wrapped `space` in a store of frames, by the values that were measured. Undefined unless that is
+ * less than its floats take. `raw` is the space without wrappers.
  */
-export function observationBytesOf(task: Task, space: BoxSpace, wrappers: readonly WrapperUse[]): number | undefined {
+export function observationBytesOf(task: Task, raw: BoxSpace, space: BoxSpace, wrappers: readonly WrapperUse[]): number | undefined {
   const isNormalisedFirst =
     wrappers.some(({ id }) => id === 'normaliseObservations') && normalisationOf(task.algorithm, task.hyperparameters) !== 'deferred'
   const normalised = isNormalisedFirst ? normalisedSpans(space) : []
-  const valueBytes = ({ index, from, isImage }: PlanarPart): number => {
+  const measured = measuredIn(task)
+  const valueBytes = ({ index, from, isImage, scaling }: PlanarPart): number => {
     if (normalised.some((span) => from >= span.from && from < span.from + span.size)) return 4
-    return task.survey?.valueBytes?.[index] ?? (isImage ? 1 : 4)
+    if (!isImage) return task.survey?.valueBytes?.[index] ?? 4
+    // The wrapper `image`, which sets `fills`, takes any type. So its unmeasured values count as bytes only if their bounds say so.
+    return measured.valueBytes[index] ?? (scaling?.fills && raw.high[spansOf(raw)[index]!.from] !== BYTE_MAX ? 4 : 1)
   }
-  // Without the wrapper `image`, only the rehearsal knows of frames that the environment stacks. A store finds them all the same.
+  // Without the wrapper `image`, only the measurement knows of frames that the environment stacks. A store finds them all the same.
   const parts = space.parts?.map((part, i) => ({
     ...part,
-    ownFrames: part.ownFrames ?? (isCamera(part) ? task.survey?.contents?.[i]?.pixels?.frames : undefined) ?? 1,
+    ownFrames: part.ownFrames ?? (isCamera(part) ? measured.contents[i]?.pixels?.frames : undefined) ?? 1,
   }))
   const bytes = Math.ceil(storeBytes({ ...space, ...(parts && { parts }) }, 1, valueBytes))
   return bytes < space.low.length * Float32Array.BYTES_PER_ELEMENT ? bytes : undefined

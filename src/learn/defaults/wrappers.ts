@@ -19,7 +19,7 @@ import { CLASSIC_PRESET } from '../presets.ts'
 import type { Task } from '../task.ts'
 import { entryWrappers } from './entry.ts'
 import { USUAL_FRAMES, withHistory } from './history.ts'
-import { holesProblem, imagesIn, needsFrames, seenIn } from './images.ts'
+import { holesProblem, imagesIn, measuredIn, needsFrames } from './images.ts'
 import { inheritedWrappers } from './inherited.ts'
 import { withActionRanges } from './inherited-units.ts'
 import { hasNarrowBounds, normalisationOf, SCREEN_OUTLIERS, withNormalisers, withValueNormaliser } from './normalisers.ts'
@@ -46,7 +46,7 @@ export function planWrappers(task: Task, basis: Basis, inner: VectorEnvironment)
   const fits =
     images.length === 0 || !task.network || String(wrapVector(inner, measured).observationSpace.shape) === String(task.network.input)
   const wrappers = fits ? measured : withImages([])
-  const problem = holesProblem(inner.observationSpace, seenIn(task), wrappers)
+  const problem = holesProblem(inner.observationSpace, measuredIn(task).contents, wrappers)
   if (problem !== null) throw new GrapevineError('usage', 'local', problem)
   return wrappers
 }
@@ -59,7 +59,7 @@ export function defaultImages(task: Task, { isTuned }: Pick<Basis, 'isTuned'>, i
   const { observationLayout: layout, network } = task
   const isOwn = task.hasOwnModel || task.wrappers !== undefined || (network !== undefined && !isConvolutional(network))
   const isUsual = layout !== 'image' && (inner.movers !== undefined || isAtari(task.environment, task.environmentOptions))
-  return isTuned || isOwn || isUsual ? [] : imagesIn(inner.observationSpace, inner.actionSpace, seenIn(task), layout)
+  return isTuned || isOwn || isUsual ? [] : imagesIn(inner.observationSpace, inner.actionSpace, measuredIn(task).contents, layout)
 }
 
 function wrappersAfter(

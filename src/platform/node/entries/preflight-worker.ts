@@ -79,7 +79,7 @@ const calls = {
     const glance = mayProbe() ? undefined : await glanceAtModule(path, options)
     const ofStandIns = glance && (await tried(glance))
     if (glance && ofStandIns?.problems.length === 0)
-      return { ...ofStandIns, glance: { ...glance, answers: undefined, contents: ofStandIns.contents } }
+      return { ...ofStandIns, glance: { ...glance, answers: undefined, glimpse: ofStandIns.glimpse } }
     const { alone, ...found } = await tried()
     ;[loaded, recorded] = [found.id, alone]
     return found

@@ -5,11 +5,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { UsedFiles } from '../../../envs/files/used.ts'
 import { asProgram, callInstance, keepOpen, openInstance } from '../../../envs/life/instances.ts'
+import type { Glimpse } from '../../../envs/module/content-types.ts'
 import { ownOptions } from '../../../envs/module/instance.ts'
 import { factsOf, type InstanceFacts } from '../../../envs/module/members.ts'
 import { hasAsyncStep, isPromise } from '../../../envs/module/promises.ts'
 import type { Options } from '../../../envs/options.ts'
-import type { Recording } from '../../../envs/rehearsal/recording.ts'
 import { withoutTrials } from '../../../envs/trials/option.ts'
 
 type Make = (options: Options) => unknown
@@ -23,7 +23,7 @@ export interface Glance extends InstanceFacts {
   /** What `reset` and `actionMasks` returned. These may be any objects, so they stay in the thread that took the glance. */
   readonly answers?: Readonly<Record<string, unknown>> | undefined
   /** What the first observation showed. The quick check adds it. */
-  readonly contents?: Recording['contents'] | undefined
+  readonly glimpse?: Glimpse | undefined
   /** Absent for an environment that lives in the user's program. */
   readonly files?: UsedFiles | undefined
 }

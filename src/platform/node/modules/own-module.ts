@@ -105,7 +105,7 @@ async function loadModule(path: string, found: Omit<Found, 'run'>, idSuffix?: st
   }
   const sources = { used: usedFilesOf(file, isRemote, glance), rawVersions: () => rawVersions(file, others) }
   if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadModule(file, found, idSuffix, idInRun) })
-  const known = { loadedVersion, origin, glimpse: glance?.contents, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
+  const known = { loadedVersion, origin, glimpse: glance?.glimpse, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
   const parts = glance ? { ...exported, make: standingIn(moduleParts(file, exported).make, glance) } : exported
   return { id: registerModule(lentName(file) ?? file, withId(parts, module), version, tried.masked, known, idSuffix), module }
 }

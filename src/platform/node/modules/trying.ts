@@ -35,7 +35,7 @@ export interface Trying extends Player {
 }
 
 /** `alone` turns the recorded steps into the rehearsal's first play. It is absent if they cannot serve as that. */
-export type Tried = Preflight & Pick<Glance, 'contents'> & { readonly alone?: ((depth: Depth) => Alone) | undefined }
+export type Tried = Preflight & Pick<Glance, 'glimpse'> & { readonly alone?: ((depth: Depth) => Alone) | undefined }
 
 /** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. What may be a real system is only reset. */
 export function tryOut(id: string, trying: Trying): Tried {
@@ -60,7 +60,7 @@ export function tryOut(id: string, trying: Trying): Tried {
       masked,
       ...(isGame ? { players: 2 } : {}),
       ...(goals && { goals }),
-      ...(isUntouched ? { contents: seen.contents } : { stepMs }),
+      ...(isUntouched ? { glimpse: { contents: seen.contents, valueBytes: seen.valueBytes } } : { stepMs }),
       saves,
       agents: rows,
       cost,

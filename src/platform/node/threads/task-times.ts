@@ -5,6 +5,7 @@ import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
 import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
+import { mostFramesIn } from '../../../learn/defaults/history.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import type { Task } from '../../../learn/task.ts'
 import { planTask } from '../../../learn/task-plan.ts'
@@ -54,8 +55,7 @@ export async function timeTask(
   const updatesMs = rows * updatesPerStep * (await timeUpdate(network, batchSize))
   const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
   // A message may have to bring every frame of a stack.
-  const frames = Number(wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1)
-  const stepBytes = Math.min(frames * observationBytes, floatBytes) + STEP_BYTES
+  const stepBytes = Math.min(mostFramesIn(wrappers) * observationBytes, floatBytes) + STEP_BYTES
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),
