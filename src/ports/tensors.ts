@@ -28,6 +28,8 @@ export interface InitialWeights {
   readonly environment?: StatedEnvironment
   /** The network and wrappers that the weights were trained with. Absent if the file was not written by Grapevine. */
   readonly architecture?: Architecture
+  /** Set once the weights have been fitted to other parts of the observation: the tensors of the new images' layers, which they lack. */
+  readonly ofNewParts?: readonly string[]
 }
 
 export interface TensorFile {

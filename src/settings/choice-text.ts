@@ -118,24 +118,27 @@ function presetText(newRun: NewRun): string {
 
 function networkText({ own, parts = [], torso, heads, memory }: NetworkSpec): string {
   if (own !== undefined) return `custom model ${own.id}`
-  const layers: LayerSpec[] = [
-    ...parts.flatMap((part) => (isFlatCopy(part) || part.isCriticOnly ? [] : part.layers)),
-    ...torso,
-    ...(heads[0]?.layers ?? []),
+  const read = parts.filter(({ isCriticOnly }) => !isCriticOnly)
+  const images = read.flatMap((part) => (isFlatCopy(part) || part.layers.length === 0 ? [] : `${part.name} (${layersText(part.layers)})`))
+  const shared = layersText([...torso, ...(heads[0]?.layers ?? [])], memory)
+  const texts = [
+    ...read.flatMap((part) => tableText(part, heads)),
+    ...(parts.some(isFlatCopy) ? ['also read flat'] : []),
+    ...images,
+    ...(shared === '' ? [] : [images.length > 0 ? `then ${shared}` : shared]),
   ]
+  return texts.join(', ') || 'linear policy'
+}
+
+function layersText(layers: readonly LayerSpec[], memory?: number): string {
   const sizes = {
     CNN: layers.flatMap((layer) => (layer.kind === 'conv' ? layer.filters : [])),
     MLP: layers.flatMap((layer) => (layer.kind === 'dense' ? layer.units : [])),
     GRU: memory === undefined ? [] : [memory],
   }
-  const named = Object.entries(sizes).flatMap(([kind, each]) => (each.length === 0 ? [] : `${kind} ${each.join('-')}`))
-  return (
-    [
-      ...parts.flatMap((part) => (part.isCriticOnly ? [] : tableText(part, heads))),
-      ...(parts.some(isFlatCopy) ? ['also read flat'] : []),
-      ...named,
-    ].join(', ') || 'linear policy'
-  )
+  return Object.entries(sizes)
+    .flatMap(([kind, each]) => (each.length === 0 ? [] : `${kind} ${each.join('-')}`))
+    .join(', ')
 }
 
 function tableText({ name, shape: [rows, width = 0], table }: PartSpec, heads: readonly HeadSpec[]): readonly string[] {

@@ -13,9 +13,11 @@ import { takeOver } from '../../src/learn/networks/initial-slices.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import type { Task } from '../../src/learn/task.ts'
 import type { TaskPlan } from '../../src/learn/task-plan.ts'
+import { initialiseFrom } from '../../src/peer/joining/create.ts'
 import { ownPolicy } from '../../src/policies/forms/own-policy.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import type { InitialWeights } from '../../src/ports/tensors.ts'
+import { choiceText } from '../../src/settings/choice-text.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
@@ -98,6 +100,25 @@ function tuned(before: Task, after: Task) {
   const plan = planOverPreset({ ...after, source: fitted.weights.architecture! })
   return { weights, fitted, plan, expected: acting(before, weights.plan, weights).actions, ...acting(after, plan, fitted.weights) }
 }
+
+test('after the note on new sensors, no warning lists their layers or their spaces', async () => {
+  const after = taskOf('back barometer camera')
+  const { fitted, plan } = tuned(taskOf('camera'), after)
+  const { slices, parameterCount } = layout(plan.network)
+  const environment = { ...fitted.weights.environment, ...probeSpaces(ID, after.environmentOptions) }
+  const learner = { describe: () => ({ slices }), adopt: async () => {} }
+  const run = { learner, initial: new Float32Array(parameterCount), normaliserSizes: plan.normaliserSizes, manifest: { environment } }
+  const warnings: string[] = []
+  await initialiseFrom(run as never, inheritedWeights(fitted.weights, plan, undefined), 'old', (_, message) => warnings.push(message))
+  assert.match(fitted.note, /back is new.*barometer is new/)
+  assert.deepEqual(warnings, [])
+})
+
+test('the start gives the layers of each camera apart', () => {
+  const task = taskOf('back camera joints')
+  const { settings } = choiceText({ ...task, asked: { given: {}, sets: [] } } as never, planOverPreset(task) as never)
+  assert.match(settings, /; back \(CNN 16, MLP 128\), camera \(CNN 16-32, MLP 128\), then MLP 64-64$/)
+})
 
 const SAME: readonly (readonly [before: string, after: string, settings: Partial<Task>, added?: Partial<Task>])[] = [
   ['joints', 'barometer gear joints', { frameStack: 4 }],

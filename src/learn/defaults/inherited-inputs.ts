@@ -97,8 +97,20 @@ export function withPartsOf(weights: InitialWeights, run: Task): Fitted | null {
     isNormaliser(wrapper) ? moments : (byWrapper[source.wrappers.indexOf(wrapper)] ?? []),
   )
   const architecture = { ...source, network: layers.network, wrappers: after.wrappers }
+  // The note says how the parts differ, so no later message compares them again.
+  const { observationRange: _, ...spaces } = environment.spaces
+  const changed = !matched.isSame && {
+    ofNewParts: layers.ofNewParts,
+    environment: { ...environment, spaces: { ...spaces, observation: [] } },
+  }
   return {
-    weights: { ...weights, architecture, tensors: layers.tensors, normalisers: weights.normalisers.length > 0 ? normalisers : [] },
+    weights: {
+      ...weights,
+      ...changed,
+      architecture,
+      tensors: layers.tensors,
+      normalisers: weights.normalisers.length > 0 ? normalisers : [],
+    },
     note: noteOf(matched, layers.resized, hid!, hides!),
   }
 }

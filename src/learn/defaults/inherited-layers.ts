@@ -24,6 +24,8 @@ type Tensors = InitialWeights['tensors']
 export interface Rewired {
   readonly network: NetworkSpec
   readonly tensors: Tensors
+  /** The tensors of the layers that only new images pass through. `tensors` lacks them. */
+  readonly ofNewParts: readonly string[]
   /** The parts whose number of frames has changed. */
   readonly resized: readonly { readonly id: string; readonly hasGrown: boolean }[]
 }
@@ -34,6 +36,7 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
   if (network === null) return null
   const [was, is] = [layout(source), layout(network)]
   const moved = { ...tensors }
+  const ofNewParts: string[] = []
   for (const [from, to] of [[was, is], ...(was.critics ? [[was.critics, is.critics!] as const] : [])] as const) {
     const [old, now] = [inputStage(from, before, source), inputStage(to, after, source)]
     if ([...old.readers, ...now.readers].some(({ layer }) => layer.kind !== 'dense')) return null
@@ -42,8 +45,10 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
     for (const [earlier, layers] of [...chains, [old.rest, now.rest] as const]) {
       const trained = slicesOf(earlier)
       for (const [i, { name, shape }] of slicesOf(layers).entries()) {
-        if (trained[i] === undefined) delete moved[name]
-        else moved[name] = withChannels(tensors[trained[i].name]!, shape)
+        if (trained[i] === undefined) {
+          delete moved[name]
+          ofNewParts.push(name)
+        } else moved[name] = withChannels(tensors[trained[i].name]!, shape)
       }
     }
     for (const [i, { layer, features }] of now.readers.entries()) {
@@ -58,7 +63,7 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
   }
   const sizeOf = ({ space, ids }: Labelled, id: string) => spansOf(space)[ids.indexOf(id)]?.size ?? 0
   const changed = after.ids.filter((id) => before.ids.includes(id) && sizeOf(after, id) !== sizeOf(before, id))
-  return { network, tensors: moved, resized: changed.map((id) => ({ id, hasGrown: sizeOf(after, id) > sizeOf(before, id) })) }
+  return { network, tensors: moved, ofNewParts, resized: changed.map((id) => ({ id, hasGrown: sizeOf(after, id) > sizeOf(before, id) })) }
 }
 
 /** Fits the kernel [height, width, channels, filters] of a first convolution to a stack of another length. The newest frame comes last. */

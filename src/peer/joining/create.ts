@@ -196,11 +196,12 @@ function checkExperienceFits(learner: Learner): void {
  */
 export async function initialiseFrom(
   run: Run,
-  { tensors, normalisers, environment, architecture }: InitialWeights,
+  { tensors, normalisers, environment, architecture, ofNewParts }: InitialWeights,
   path: string,
   warn: (code: string, message: string) => void,
 ): Promise<void> {
-  const { parameters, left: untaken } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
+  const slices = run.learner.describe().slices.filter(({ name }) => !ofNewParts?.includes(name))
+  const { parameters, left: untaken } = takenWeights(slices, run.initial, tensors, path)
   const isActorAlone = environment?.spaces?.criticOnly !== undefined
   const isOfCritics = (name: string): boolean => name.startsWith(CRITIC_SLICES) || (isActorAlone && name.startsWith('value/'))
   const lacksCritics = untaken.some(isOfCritics) && !Object.keys(tensors).some(isOfCritics)
