@@ -115,6 +115,19 @@ class Callback(WithPeers):
         self.assertEqual(len(starts), 3)
         self.assertEqual(len(set(starts)), 3)
 
+    def test_a_joiner_on_cuda_gets_new_seeds_and_keeps_the_settings_of_cudnn(self):
+        cudnn, draws = torch.backends.cudnn, []
+        for salt in (1, 2):
+            model, callback = ppo(1), sb3.Swarm()
+            callback.init_callback(model)
+            with mock.patch.object(model, "device", torch.device("cuda")), cudnn.flags(enabled=True, benchmark=True, deterministic=False):
+                callback._reseed(salt)
+                self.assertEqual((cudnn.benchmark, cudnn.deterministic), (True, False))
+            actions = [model.action_space.sample() for _ in range(32)]
+            draws.append((torch.rand(1).item(), np.random.random(), actions, model._last_original_obs.tolist()))
+        for first, second in zip(*draws, strict=True):
+            self.assertNotEqual(first, second)
+
     def test_a_second_model_joins_and_every_tensor_is_averaged_target_networks_too(self):
         # Nothing is learned and no target network is updated, so only a mix changes a tensor.
         for made, settings, target in [

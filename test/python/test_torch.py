@@ -49,6 +49,32 @@ class Buffers(unittest.TestCase):
             self.assertEqual(module[1].weight.unique().tolist(), [1.5])
 
 
+class Devices(unittest.TestCase):
+    """NumPy cannot view bfloat16, so such tensors take the path of those on a GPU."""
+
+    def test_a_pending_backward_survives_averaging(self):
+        for dtype in (torch.float32, torch.bfloat16):
+            for change, weight in ((Parameters.add, 5), (Parameters.set, 3)):
+                with self.subTest(dtype=dtype, change=change.__name__):
+                    module = nn.Linear(1, 1, bias=False).to(dtype)
+                    nn.init.constant_(module.weight, 2)
+                    loss = module(torch.full((1,), 4, dtype=dtype, requires_grad=True)).sum()
+                    change(Parameters(module), np.full(1, 3, np.float32))
+                    loss.backward()
+                    self.assertEqual((module.weight.item(), module.weight.grad.item()), (weight, 4))
+
+    def test_a_buffer_that_was_made_in_inference_mode_is_averaged(self):
+        for dtype in (torch.float32, torch.bfloat16):
+            for change, mean in ((Parameters.add, 5), (Parameters.set, 3)):
+                with self.subTest(dtype=dtype, change=change.__name__):
+                    module = nn.Linear(1, 1, bias=False).to(dtype)
+                    module.register_buffer("mean", torch.zeros(1, dtype=dtype))
+                    with torch.inference_mode():
+                        module.mean = module.mean + 2
+                    change(Parameters(module), np.full(2, 3, np.float32))
+                    self.assertEqual((module.mean.item(), module.weight.is_inference()), (mean, False))
+
+
 class Modules(WithPeers):
     def test_who_joins_or_loads_has_the_model_with_its_statistics_compiled_or_not(self):
         torch.manual_seed(0)

@@ -25,6 +25,7 @@ import numpy as np
 from stable_baselines3.common.base_class import BaseAlgorithm
 from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.running_mean_std import RunningMeanStd
+from stable_baselines3.common.utils import set_random_seed
 from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_normalize
 
 from . import _swarm
@@ -94,7 +95,11 @@ class Swarm(BaseCallback):
 
     def _reseed(self, salt: int) -> None:
         """Copies of a script with one seed would play the same episodes. Environments take a seed at their next reset."""
-        self.model.set_random_seed(_launched.own_seed(salt + int(np.random.randint(2**31))))
+        seed = _launched.own_seed(salt + int(np.random.randint(2**31)))
+        # The model's own `set_random_seed` does the same, but on CUDA it also makes cuDNN deterministic and turns its benchmark off.
+        set_random_seed(seed)
+        self.model.action_space.seed(seed)
+        self.training_env.seed(seed)
         self.model._last_obs = self.training_env.reset()  # type: ignore[assignment]
         self.model._last_episode_starts = np.ones(self.training_env.num_envs, dtype=bool)
         if self.model._vec_normalize_env is not None:

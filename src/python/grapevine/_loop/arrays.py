@@ -1,4 +1,8 @@
-"""NumPy arrays and PyTorch's tensors, on any device, read and changed in place alike. Nothing of PyTorch is imported."""
+"""
+NumPy arrays and PyTorch's tensors, on any device, read and changed in place alike. Nothing of PyTorch is imported.
+
+A change never breaks a pending `backward`. Tensors are written through NumPy or `data`, because `detach()` shares their version counter.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,7 @@ def values_of(array: Any) -> NDArray[Any]:
 def assign(array: Any, values: NDArray[Any]) -> None:
     view = _view(array)
     if view is None:
-        array.detach().copy_(sys.modules["torch"].tensor(values))
+        array.data.copy_(sys.modules["torch"].tensor(values))
     else:
         view[...] = values
 
@@ -36,7 +40,7 @@ def add(array: Any, values: NDArray[Any]) -> None:
     """The sum is rounded to the type of `array` once."""
     view = _view(array)
     if view is None:
-        array.detach().add_(sys.modules["torch"].from_numpy(values).to(array.device))
+        array.data.add_(sys.modules["torch"].from_numpy(values).to(array.device))
     else:
         np.add(view, values, out=view, casting="unsafe")
 
