@@ -1,6 +1,6 @@
 /**
  * The JavaScript of the built package: every entry (the command, the library, each thread) under its path in src, what several of them share in
- * `shared/`, and the libraries they use inside, so that the package needs no other. TensorFlow.js is a file of its own, because it is seldom
+ * `shared/`, and the libraries they use inside, so that the package needs no other (Dawn is optional). TensorFlow.js is a file of its own, because it is seldom
  * loaded and CommonJS.
  */
 
@@ -129,6 +129,8 @@ function bundled(options: BuildOptions) {
     bundle: true,
     platform: 'node',
     target: 'node24',
+    // Dawn is a native addon, which npm installs beside the package.
+    external: ['webgpu'],
     mainFields: ['module', 'main'],
     // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
     alias: { gifenc: 'gifenc/dist/gifenc.js' },

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util'
 import { OLDEST_NODE } from '../src/launch/limits.ts'
 import { BUILT_FROM, sourcesId } from '../src/launch/package.ts'
 import { bundle } from './build-bundle.ts'
-import { declarationOf, licences, TAB_LIBRARIES, writeLibraryManifests } from './build-libraries.ts'
+import { declarationOf, librariesIn, licences, TAB_LIBRARIES, writeLibraryManifests } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values, positionals } = parseArgs({
@@ -33,6 +33,8 @@ const ENTRIES = [
 ] as const
 /** What Node imports in place of `policy`. */
 const POLICY_IN_NODE = 'policy-node'
+/** Dawn is optional, and is not bundled. The wheel and the copies on hosts contain it. */
+const DAWN = 'node_modules/webgpu'
 
 rmSync(out, { recursive: true, force: true })
 if (values.prebuild) run(join(root, 'scripts/build-kernels.ts'))
@@ -41,7 +43,7 @@ const builtFrom = await sourcesId()
 const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
 const libraries = await bundle(join(out, 'lib'), [...modules, POLICY_IN_NODE, 'cli/main'])
-writeFileSync(join(out, 'lib/LICENSES'), licences(libraries))
+writeFileSync(join(out, 'lib/LICENSES'), licences([...libraries, ...librariesIn(existsSync(join(root, DAWN)) ? [DAWN] : [])]))
 // Data files: everything in src that is neither bundled, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = [
   TAB_LIBRARIES,
@@ -85,9 +87,8 @@ function readJson(path: string): Record<string, unknown> {
 }
 
 function writePackage(): void {
-  const { name, version, description, keywords, license, type, peerDependencies, peerDependenciesMeta } = readJson(
-    join(root, 'package.json'),
-  )
+  const own = readJson(join(root, 'package.json'))
+  const { name, version, description, keywords, license, type, optionalDependencies, peerDependencies, peerDependenciesMeta } = own
   const exports = Object.fromEntries(
     ENTRIES.map(([path, module]) => [
       path,
@@ -96,6 +97,7 @@ function writePackage(): void {
   )
   const bin = { grapevine: 'lib/cli/grapevine.cjs' }
   const engines = { node: NODE_RANGE }
-  const manifest = { name, version, description, keywords, license, type, bin, exports, engines, peerDependencies, peerDependenciesMeta }
-  writeFileSync(join(out, 'package.json'), `${JSON.stringify({ ...manifest, ...declarationOf(libraries) }, null, 2)}\n`)
+  const manifest = { name, version, description, keywords, license, type, bin, exports, engines }
+  const optional = { optionalDependencies, peerDependencies, peerDependenciesMeta }
+  writeFileSync(join(out, 'package.json'), `${JSON.stringify({ ...manifest, ...optional, ...declarationOf(libraries) }, null, 2)}\n`)
 }

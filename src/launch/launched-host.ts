@@ -127,7 +127,9 @@ export class LaunchedHost {
       if (link.python === null && packages !== null) throw new Error(noSuchPython(host.python!))
       this.#python = link.python ?? this.#fromHome(host.python)
       if (!isLocal(host)) {
-        await this.#copy(link, [...(await this.#context.ssh.package()).files, ...(task.script?.client ?? [])], await files())
+        const [own, build] = await Promise.all([this.#context.ssh.package(), link.call('dawnBuild')])
+        const dawn = build === null ? [] : await own.dawn(build)
+        await this.#copy(link, [...own.files, ...dawn, ...(task.script?.client ?? [])], await files())
         await this.#check(link, task)
       }
       const there = packages === null || isLocal(host) ? {} : await link.call('versions', this.#python ?? POSIX_PYTHON, packages.modules)

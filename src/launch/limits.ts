@@ -33,6 +33,9 @@ export const ALIVE_QUESTIONS = 3
 /** Major version of the oldest Node that runs the built package. It is the newest that pip can install. */
 export const OLDEST_NODE = 24
 
+/** The oldest glibc with which Dawn's builds for Linux load. */
+export const DAWN_OLDEST_GLIBC = '2.34'
+
 /** The number of characters kept from the end of the output of ssh, a build or a peer. The last lines give the cause of a failure. */
 export const KEPT_OUTPUT_CHARACTERS = 8_192
 

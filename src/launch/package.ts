@@ -12,6 +12,7 @@ import { promisify } from 'node:util'
 import { move, remove } from '../platform/node/system/busy-files.ts'
 import { messageOf } from '../util/errors.ts'
 import { IS_SOURCE, ownFile } from '../util/own-files.ts'
+import { dawnFiles } from './dawn.ts'
 import { BUILD_KEPT_MS } from './limits.ts'
 import { pathsBelow, type SourceFile, sourceFiles, treeId } from './tree.ts'
 
@@ -19,6 +20,8 @@ export interface Package {
   readonly files: readonly SourceFile[]
   /** The code of host/agent.ts as one CommonJS module. */
   readonly agent: string
+  /** The files that a host gets in addition if it can use this build of Dawn. */
+  dawn(build: string): Promise<readonly SourceFile[]>
 }
 
 const ROOT = fileURLToPath(ownFile('../'))
@@ -35,7 +38,9 @@ export async function ownPackage(): Promise<Package> {
   const root = IS_SOURCE ? await builtFolder() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
   const files = await sourceFiles(new Map([...paths, ['package.json', join(root, 'package.json')]]))
-  return { files, agent: await readFile(join(root, AGENT), 'utf8') }
+  const builds = new Map<string, Promise<SourceFile[]>>()
+  const dawn = (build: string) => builds.get(build) ?? builds.set(build, dawnFiles(build)).get(build)!
+  return { files, agent: await readFile(join(root, AGENT), 'utf8'), dawn }
 }
 
 /** The file in a built package that holds the `sourcesId` of its sources. */

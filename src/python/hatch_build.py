@@ -1,5 +1,5 @@
 """
-Hatchling's build hook: adds the daemon, as `npm run build` bundles it, to the wheel `grapevine-rl`.
+Hatchling's build hook: adds the daemon, as `npm run build` bundles it, and Dawn to the wheel `grapevine-rl`.
 
 It needs npm. Where the repository's packages are not installed, those that building takes go into a temporary copy.
 """
@@ -21,6 +21,8 @@ ROOT = Path(__file__).resolve().parents[2]
 NOT_FOR_BUILDING = ("node", "@biomejs/", "@types/", "@typescript/", "dependency-cruiser", "fast-check", "knip", "typescript")
 # Of the repository, what a build reads.
 SOURCES = ("src", "scripts", "package-lock.json", "tsconfig.json", "README.md", "LICENSE")
+# What runs of the optional package that holds Dawn. Every platform's build stays, because the wheel installs on any, and sends hosts theirs.
+DAWN = tuple(f"node_modules/webgpu/{name}" for name in ("package.json", "index.js", "LICENSE.md", "dist"))
 
 
 class DaemonHook(BuildHookInterface):  # type: ignore[misc, unused-ignore]
@@ -30,23 +32,26 @@ class DaemonHook(BuildHookInterface):  # type: ignore[misc, unused-ignore]
         if self.target_name != "wheel":
             raise SystemExit("grapevine-rl has no source archive; install its wheel, or the repository by its git URL.")
         self._folder = tempfile.TemporaryDirectory()
-        daemon = bundled(Path(self._folder.name))
+        root, daemon = bundled(Path(self._folder.name))
         for name in ("package.json", "lib"):
             build_data["force_include"][str(daemon / name)] = f"grapevine/daemon/{name}"
+        for name in DAWN:
+            if (root / name).exists():
+                build_data["force_include"][str(root / name)] = f"grapevine/daemon/{name}"
         build_data["extra_metadata"][str(ROOT / "LICENSE")] = "LICENSE"
 
     def finalize(self, _version: str, _build_data: dict[str, Any], _artifact_path: str) -> None:
         self._folder.cleanup()
 
 
-def bundled(folder: Path) -> Path:
-    """The daemon's package, built under `folder`."""
+def bundled(folder: Path) -> tuple[Path, Path]:
+    """The sources with their installed packages, and the daemon's package, built from them under `folder`."""
     npm = shutil.which("npm")
     if npm is None:
         raise SystemExit("Building grapevine-rl takes npm, and there is none in the PATH; install Node, or a wheel that was built elsewhere.")
     root = ROOT if (ROOT / "node_modules").exists() else copy_for_building(npm, folder / "source")
     subprocess.run([npm, "run", "--silent", "build", "--", str(folder / "daemon"), "--no-types"], cwd=root, check=True, stdout=sys.stderr)
-    return folder / "daemon"
+    return root, folder / "daemon"
 
 
 def copy_for_building(npm: str, copy: Path) -> Path:

@@ -53,6 +53,8 @@ const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 const TRAINING_STEPS = 3_000
 /** All that the package itself puts on the disk. From a git URL, npm adds the libraries' sources, which `repository` leaves out. */
 const MAX_INSTALLED_BYTES = 13_600_000
+/** The optional package that holds Dawn (138 MB), and those that it depends on. They come on top of MAX_INSTALLED_BYTES. */
+const DAWN_PACKAGES = ['webgpu', '@webgpu', 'debug', 'ms']
 /** For a machine of two cores with much else to do. */
 const DEADLINE_MS = 90_000
 
@@ -132,6 +134,10 @@ function checked(project: string, module: 'nodenext' | 'esnext', programs: reado
   return run(process.execPath, [COMPILER, ...options, ...modules, '--typeRoots', join(root, 'node_modules/@types'), ...programs], project)
 }
 
+function bytesIn(folder: string): number {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)
+}
+
 test('the tarball holds JavaScript, types and data files, and nothing of development', (context) => {
   const paths = packed.files.map((file) => file.path)
   for (const path of [
@@ -169,11 +175,10 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   assert.ok(packed.size < MAX_PACKED_BYTES, `${packed.size} bytes packed`)
   for (const project of [fromGit, fromTarball]) {
     const modules = join(project, 'node_modules')
-    const bytes = readdirSync(modules, { recursive: true, encoding: 'utf8' }).reduce(
-      (sum, name) => sum + statSync(join(modules, name)).size,
-      0,
+    const bytes = bytesIn(modules) - DAWN_PACKAGES.reduce((sum, name) => sum + bytesIn(join(modules, name)), 0)
+    context.diagnostic(
+      `${basename(project)}: ${(bytes / 1e6).toFixed(1)} MB installed beside Dawn, ${(packed.size / 1e6).toFixed(1)} MB packed`,
     )
-    context.diagnostic(`${basename(project)}: ${(bytes / 1e6).toFixed(1)} MB installed, ${(packed.size / 1e6).toFixed(1)} MB packed`)
     assert.ok(bytes < MAX_INSTALLED_BYTES, `${bytes} bytes in ${modules}`)
   }
   const manifest = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
@@ -182,6 +187,14 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   assert.deepEqual(manifest.bundleDependencies, Object.keys(manifest.dependencies))
   assert.deepEqual([manifest.scripts, manifest.devDependencies], [undefined, undefined])
   assert.deepEqual(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, { node: '>=26' })
+})
+
+test('the installed package finds Dawn, however it was installed', () => {
+  for (const lib of [
+    join(installed, 'lib'),
+    ...[fromGit, fromFolder].map((project) => join(project, 'node_modules/grapevine-rl/dist/lib')),
+  ])
+    assert.equal(run(process.execPath, ['-p', "typeof require('webgpu').create"], lib), 'function\n')
 })
 
 test('the installed command tells its version', () => {

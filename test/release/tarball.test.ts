@@ -60,6 +60,10 @@ test('the tarball installs without a network, its library learns, its command pl
   assert.ok(size < MAX_PACKED_BYTES, `${size} bytes packed`)
   run('npm', 'install', '--no-audit', '--no-fund', `./${filename}`)
   assert.ok(existsSync(join(cwd, 'node_modules/.bin/grapevine')))
+  // With a network, npm would have added Dawn.
+  const optionalIn = (folder: string) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).optionalDependencies
+  assert.deepEqual(optionalIn(join(cwd, 'node_modules/grapevine-rl')), { webgpu: optionalIn(root).webgpu })
+  assert.match(readFileSync(join(BUILD, 'lib/LICENSES'), 'utf8'), /The Dawn & Tint Authors/)
 
   assert.equal(run(process.execPath, 'train.mjs'), '1\n')
   const played = run('npx', 'grapevine', 'eval', 'echo.safetensors', '--env', './echo.mjs', '--deterministic', '--json')

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
@@ -76,6 +76,10 @@ test('pip install brings the daemon and Node with it', { skip: withoutNumpy() },
   assert.match(stdout, /^\d+\.\d+\.\d+\n$/)
   const namingItself = { env: { ...env, GRAPEVINE: `"${python}" -m grapevine` }, timeout: 60_000 }
   assert.equal((await run(python, ['-m', 'grapevine', '--version'], namingItself)).stdout, stdout)
+  const daemon = join(folder, globSync('empty/lib/*/site-packages/grapevine/daemon', { cwd: folder })[0]!)
+  const dawn = await run(process.execPath, ['-p', "typeof require('webgpu').create"], { cwd: join(daemon, 'lib/shared') })
+  assert.equal(dawn.stdout, 'function\n')
+  assert.deepEqual(readdirSync(join(daemon, 'node_modules/webgpu/dist')), readdirSync(join(root, 'node_modules/webgpu/dist')))
   const trained = await grapevine('start', '--until', 'steps=500', '--no-http')
   assert.match(trained.stdout, /python -m grapevine join /)
   const averaged = await run(python, ['-W', 'ignore', '-c', AVERAGE], { cwd: folder, env })

@@ -4,7 +4,7 @@ import { builtFolder } from '../../src/launch/package.ts'
 
 process.env.GRAPEVINE_TEST_BUILD ??= await builtFolder()
 
-/** The most that the tarball may grow to, in bytes. It needs no other package. */
+/** The most that the tarball may grow to, in bytes. It needs no other package; Dawn is optional. */
 export const MAX_PACKED_BYTES = 3_500_000
 
 export const BUILD = process.env.GRAPEVINE_TEST_BUILD

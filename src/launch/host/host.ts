@@ -28,6 +28,7 @@ import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Variables, variableDigests } from '../variables.ts'
+import { usableDawnBuild } from './dawn-build.ts'
 import { type JobEnd, type JobOrder, Jobs } from './jobs.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
 import { lastRecorded } from './recorded.ts'
@@ -97,6 +98,8 @@ export class HostAgent {
   facts(): { readonly home: string; readonly cores: number; readonly client: string | null } {
     return { home: homeFolder(), cores: availableCores(), client: process.env.SSH_CONNECTION?.split(' ')[0] ?? null }
   }
+
+  readonly dawnBuild = usableDawnBuild
 
   readonly versions = versionsIn
 
