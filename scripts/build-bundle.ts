@@ -111,12 +111,9 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
+  const plots = relative(root, dirname(require.resolve('uplot/package.json')))
   const ofTab: string[] = JSON.parse(readFileSync(join(root, TAB_LIBRARIES), 'utf8'))
-  return librariesIn([
-    ...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders),
-    ...ofTab,
-    'node_modules/uplot',
-  ])
+  return librariesIn([...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders), ...ofTab, plots])
 }
 
 function bundled(options: BuildOptions) {
