@@ -152,6 +152,8 @@ export interface Sizing {
   readonly perRoot: number
   /** The fewest steps of a rollout, if the run is long enough for that. */
   readonly leastRollout?: number
+  /** The fewest samples of a minibatch, if that differs from the usual limit. */
+  readonly leastMinibatch?: number
   readonly minibatches: number
   /** The sizes that the user set explicitly. The rule leaves these at the values of their hyperparameters. */
   readonly given: readonly ('environments' | 'batchSize')[]

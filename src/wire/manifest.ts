@@ -344,6 +344,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
         perRoot: z.number().check(z.positive()),
         minibatches: z.int().check(z.positive()),
         leastRollout: z.exactOptional(count),
+        leastMinibatch: z.exactOptional(count),
         given: z.array(z.enum(['environments', 'batchSize'])),
       }),
     ),

@@ -223,6 +223,14 @@ test('with a camera, a rollout has 1,024 steps or a tenth of the run, in minibat
   ])
 })
 
+test('a minibatch has at least 128 samples with readings beside a camera, but not with the last actions beside it', () => {
+  const batchOf = (...[space, actions, choices]: Parameters<typeof task>) =>
+    planOverPreset(task(space, actions, { horizonSteps: 3_000, ...choices })).hyperparameters.batchSize
+  assert.equal(batchOf({ front: camera(16, 16, 1), arm }, two), 128)
+  assert.equal(batchOf(camera(16, 16, 1), two, { actionHistory: 2 }), 64)
+  assert.equal(batchOf(arm, two), 64)
+})
+
 test('an environment is learned by the algorithm that was tuned for it, in Python as well, and any other task by PPO', () => {
   const ids = ['CartPole-v1', 'gym:CartPole-v1', 'LunarLander-v3', 'gym:LunarLander-v3', 'MountainCar-v0', 'gym:Taxi-v4', 'Mine-v0']
   assert.deepEqual(ids.map(bestAlgorithm), ['a2c', 'a2c', 'ppo', 'ppo', 'apex', 'ppo', 'ppo'])

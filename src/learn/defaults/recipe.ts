@@ -45,6 +45,11 @@ export interface Situation {
 /** The number of minibatches per rollout. A few large updates take less time than many small ones, on a CPU and over a network. */
 const MINIBATCHES = 2
 /**
+ * With a camera beside readings, a minibatch has at least this many samples. With 64, a useless camera costs over a tenth of the readings'
+ * gain. A camera alone learns equally well with both sizes.
+ */
+const LEAST_FUSED_MINIBATCH = 128
+/**
  * The largest `batchSize` that these defaults write into a run's manifest. Whether a larger minibatch fits into memory depends on the
  * neural network.
  */
@@ -216,11 +221,13 @@ function sharesLayers(space: BoxSpace): boolean {
 }
 
 function sizingOf({ observationSpace, given }: Situation): Sizing {
+  const { parts = [] } = observationSpace
+  const hasReadings = parts.some(({ kind, isAction }) => kind !== 'picture' && !isAction)
   return {
     rule: 'root',
     perRoot: ROLLOUT_PER_ROOT[hasPicture(observationSpace) ? 'convolutional' : 'dense'],
     minibatches: MINIBATCHES,
-    ...(observationSpace.parts?.some(isCamera) && { leastRollout: LEAST_CAMERA_ROLLOUT }),
+    ...(parts.some(isCamera) && { leastRollout: LEAST_CAMERA_ROLLOUT, ...(hasReadings && { leastMinibatch: LEAST_FUSED_MINIBATCH }) }),
     given: (['environments', 'batchSize'] as const).filter((name) => name in given),
   }
 }

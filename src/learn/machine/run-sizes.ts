@@ -27,7 +27,7 @@ export function runSizesOf({ algorithm, network }: Pick<LearnerSettings, 'algori
   const traceSteps = values.adaptiveLambda || isRecurrent ? Number.POSITIVE_INFINITY : traceStepsOf(values)
   const fixed = { environments, agents, fragment, minibatch, traceSteps, isRecurrent, rule: null }
   if (algorithm.sizing === undefined) return fixed
-  const { perRoot, minibatches, leastRollout, given } = algorithm.sizing
+  const { rule: _, given, ...formula } = algorithm.sizing
   const made = layout(network)
   const rowBytes = Float32Array.BYTES_PER_ELEMENT * (made.inputSize + activationsOf(made))
   const mostRows = Math.min(MOST_STEPS, Math.floor(MINIBATCH_BYTES / rowBytes))
@@ -36,10 +36,7 @@ export function runSizesOf({ algorithm, network }: Pick<LearnerSettings, 'algori
     fragment: Math.max(fragment, isRecurrent ? Math.min(mostRows, inMemory) : inMemory),
     minibatch: Math.max(minibatch, mostRows),
   }
-  return {
-    ...fixed,
-    rule: { perRoot, minibatches, ...(leastRollout && { leastRollout }), most, keepsMinibatch: given.includes('batchSize') },
-  }
+  return { ...fixed, rule: { ...formula, most, keepsMinibatch: given.includes('batchSize') } }
 }
 
 /** The hyperparameters that change if a peer of the algorithm `id` steps more environments than the manifest has. */

@@ -89,6 +89,8 @@ export interface Rule {
   readonly minibatches: number
   /** A rollout is enlarged to this many steps, and then has more minibatches of the same size. */
   readonly leastRollout?: number | undefined
+  /** Replaces the usual lower limit of a minibatch. */
+  readonly leastMinibatch?: number | undefined
   readonly most: Sizes
 }
 
@@ -134,12 +136,13 @@ export interface IterationSizes extends Sizes {
 }
 
 /** The rule's sizes for a run of `steps` steps that collects `rows` samples at a time. */
-export function sizesByRule({ perRoot, minibatches, leastRollout = 0, most }: Rule, rows: number, steps: number): Sizes {
+export function sizesByRule(rule: Rule, rows: number, steps: number): Sizes {
+  const { perRoot, minibatches, leastRollout = 0, leastMinibatch = LEAST.minibatch, most } = rule
   const fragmentOf = (rollout: number) => Math.min(most.fragment, Math.max(LEAST.fragment, Math.round(rollout / rows)))
   const rollout = Math.max(LEAST.rollout, nearestPowerOfTwo(perRoot * Math.sqrt(steps)))
   return {
     fragment: fragmentOf(Math.max(rollout, Math.min(leastRollout, nearestPowerOfTwo(steps / LEAST.iterations)))),
-    minibatch: Math.min(most.minibatch, Math.max(LEAST.minibatch, Math.ceil((rows * fragmentOf(rollout)) / minibatches))),
+    minibatch: Math.min(most.minibatch, Math.max(leastMinibatch, Math.ceil((rows * fragmentOf(rollout)) / minibatches))),
   }
 }
 
