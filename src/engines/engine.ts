@@ -1,6 +1,6 @@
 /**
- * The contract of an engine, which runs forward passes, backward passes and optimiser steps. There are two implementations: `wasm` (fused
- * SIMD kernels, the default) and `tfjs` (the reference).
+ * The contract of an engine, which runs forward passes, backward passes and optimiser steps. There are three implementations: `wasm`
+ * (fused SIMD kernels, the default), `webgpu` (the same plan on a GPU) and `tfjs` (for custom networks).
  *
  * Parameters, gradients and moments live in arenas: flat vectors that an engine may pack and pad as it likes. `read`, `write` and `add`
  * convert between an arena and the canonical order, which is the same for all engines: the named tensors of `slices`, one after another
@@ -9,22 +9,30 @@
  * An EngineNetwork belongs to one thread and reuses its buffers between calls. A wrong array length throws GrapevineError `shape`.
  */
 import type { BackendName } from '../ports/learner-settings.ts'
+import type { GpuUse } from '../ports/machine.ts'
 import type { NetworkSpec, Slice } from '../ports/model.ts'
 
 /** Float32 storage of one parameter-like vector (parameters, gradient, moment) in the engine's own packing. */
 export interface Arena {
   /**
-   * The values. Read this property again after each call of the network, because an engine that keeps the values in tensors copies them
-   * here on demand.
+   * The values. Read this property again after each call of the network, because an engine that keeps the values in tensors or on a
+   * GPU copies them here on demand.
    */
   readonly data: Float32Array
-  /** Copies another arena into this one without going through `data`. Only engines that keep the values in tensors have this. */
+  /** Copies another arena into this one without going through `data`. Only engines that keep the values elsewhere have this. */
   assign?(from: Arena): void
 }
 
 export function copyArena(to: Arena, from: Arena): void {
   if (to.assign) to.assign(from)
   else to.data.set(from.data)
+}
+
+/** The indices [from, to) of the arenas' `data`, and a factor for their learning rate. */
+export interface RateRange {
+  readonly from: number
+  readonly to: number
+  readonly factor: number
 }
 
 export type OptimiserSpec =
@@ -59,6 +67,28 @@ export interface Memory {
   readonly after?: Float32Array
   /** Receives the hidden state after each row [batch, units]. */
   readonly every?: Float32Array
+}
+
+/** Observations as they are stored, in words that a GPU can decode. A plane is one channel of one frame, or a run of floats. */
+export interface CodedRows {
+  /** The planes and the tables of their values. Each piece has whole words, and an address counts words from the start of the first. */
+  readonly pieces: readonly Uint8Array[]
+  /** The parts of a row. A part begins at the index `from`, and its planes are either interleaved or one after the other. */
+  readonly parts: readonly { readonly from: number; readonly planes: number; readonly length: number; readonly isInterleaved: boolean }[]
+  /**
+   * Three numbers for each plane of each part of each row: the plane's address, the bytes of one code, and the address of the table that
+   * gives each code's value. Codes of four bytes are the floats themselves, and a plane with codes of no bytes is all zero.
+   */
+  readonly planes: Uint32Array
+}
+
+/** Observations that several batches are drawn from. */
+export interface StoredObservations {
+  /** Changes whenever a row does. */
+  readonly version: number
+  /** Writes observation `row` to row `to` of `into`. */
+  read(row: number, into: Float32Array, to: number): void
+  coded(): CodedRows
 }
 
 /** Forward and backward passes. */
@@ -138,12 +168,17 @@ export interface EngineNetwork extends Passes {
   /** Absent unless the critics share an encoder with the actor. */
   readonly encoder?: Encoder | undefined
   /**
-   * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. An engine whose `step` has
-   * only one rate has `scaleChange` instead.
+   * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. An engine that packs slices
+   * together has `rateRanges` instead.
    */
   readonly rateFactors?: Float64Array
-  /** parameters = before + factor * (parameters - before), for the indices [from, to) of the arenas' data. */
-  scaleChange?(parameters: Arena, before: Arena, from: number, to: number, factor: number): void
+  /** The ranges whose learning rate `step` multiplies, in ascending order. To change a factor, assign a new list. */
+  rateRanges?: readonly RateRange[]
+  /**
+   * Returns a stand-in for the observations `rows` of `stored`, which only `forward` and `backward` can read. The engine copies `stored`
+   * to its GPU once for each version. Absent on the CPU.
+   */
+  select?(stored: StoredObservations, rows: Uint32Array): Float32Array
   /**
    * Makes room for passes of `rows` rows. If the buffers have to grow, earlier views of `inputs` and of the outputs become invalid, and the
    * last forward pass is forgotten. Arenas stay as they are.
@@ -171,6 +206,11 @@ export interface EngineNetwork extends Passes {
     maxNorm: number | null,
     actorPeriod?: number,
   ): number
+  /**
+   * Like `step`, but does not wait for the GPU, and so may return the norm of the call before. Every norm that is not finite is still
+   * returned once, and the optimiser's count is then corrected. Absent on the CPU.
+   */
+  queueStep?: EngineNetwork['step']
   dispose(): void
 }
 
@@ -183,14 +223,22 @@ export interface EngineOptions {
   readonly memory?: WebAssembly.Memory
   /** `wasm` only: the number of threads that share batches of 1024 rows or more (default 1). Results are bit-identical for any number. */
   readonly threads?: number
+  /** `webgpu` only: which GPU to use, and for what. By default, the fastest one computes every pass. */
+  readonly gpu?: GpuUse | undefined
 }
 
 export interface Engine {
-  /** One of 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm' and 'tfjs cpu'. */
+  /** One of 'wasm', 'wasm deterministic', 'webgpu', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm' and 'tfjs cpu'. */
   readonly name: string
   /** The build of Grapevine's kernels that the engine uses. Absent if the engine uses another library. */
   readonly kernels?: string
   /** A warning for the user, set if an installed backend could not be used. */
   readonly fallback?: string
+  /** The name of the engine's GPU. Absent on the CPU. */
+  readonly device?: string
+  /** Why the engine has given up its GPU and now computes on the CPU, as a clause. Null or absent until then. */
+  readonly deviceFailure?: string | null
   build(spec: NetworkSpec, maxBatch: number): EngineNetwork
+  /** Destroys the engine's GPU device. Absent on the CPU. */
+  dispose?(): void
 }

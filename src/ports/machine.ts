@@ -45,6 +45,14 @@ export type MachineReason =
 /** The settings that the user gave explicitly, and that the machine plan must not change. */
 export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
 
+/** Which GPU a learner uses, and for what. */
+export interface GpuUse {
+  /** The GPU's place among those of this machine, from 0. It wraps around, so that the peers of a machine take its GPUs in turn. */
+  readonly index: number
+  /** Batches of up to this many rows are faster on the CPU, if the weights are there. */
+  readonly cpuRows: number
+}
+
 export interface MachinePlan {
   /** The number of CPU cores that this peer may use (`--cores`). */
   readonly cores: number

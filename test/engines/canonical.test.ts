@@ -1,10 +1,10 @@
 /** Parameters between the canonical order and packed arenas, against the layout's formula. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Packing } from '../../src/engines/plan/packing.ts'
 import { type Direction, repack } from '../../src/engines/wasm/canonical.ts'
 import { loadKernels } from '../../src/engines/wasm/kernels/load.ts'
 import { createMemory, Heap } from '../../src/engines/wasm/kernels/memory.ts'
-import { Packing } from '../../src/engines/wasm/packing.ts'
 import type { Slice } from '../../src/ports/model.ts'
 
 for (const build of ['deterministic', 'relaxed', 'wide'] as const) {

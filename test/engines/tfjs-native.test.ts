@@ -22,9 +22,9 @@ async function trainer(spec: OptimiserSpec, backend?: BackendName) {
   const [parameters, gradient, target] = [network.allocate(), network.allocate(), network.allocate()]
   network.write(parameters, someParameters(SPEC, 1))
   const optimiser = network.createOptimiser(spec)
-  const rate = new PolicyRate(network, parameters, 2)
+  new PolicyRate(network, 2).scale(0.25, 1)
   const observations = someValues(4 * BATCH, -1, 1, 2)
-  const step = () => rate.scaled(0.25, 1, () => Number.isFinite(network.step(optimiser, parameters, gradient, 0.01, 0.5)))
+  const step = () => Number.isFinite(network.step(optimiser, parameters, gradient, 0.01, 0.5))
   const update = (slope = 1) => {
     network.forward(parameters, observations, BATCH)
     for (const { name } of network.outputs) network.outputGradient(name).fill(slope)

@@ -101,12 +101,11 @@ test('the short horizon holds until an episode terminates, and a copy goes on al
 test("the adapted rate scales the policy's step alone", () => {
   const spec = ppo.network(fitted().network, ROBOT.observationSpace, ROBOT.actionSpace)
   const network = createWasmEngine({ deterministic: true }).build(spec, 1)
-  const parameters = network.allocate()
-  const values = new Float32Array(network.parameterCount).fill(1)
-  new PolicyRate(network, parameters, 2).scaled(0.25, 1, () => {
-    network.add(parameters, values)
-    return true
-  })
+  const [parameters, gradient] = [network.allocate(), network.allocate()]
+  const values = new Float32Array(network.parameterCount).fill(-1)
+  network.write(gradient, values)
+  new PolicyRate(network, 2).scale(0.25, 1)
+  network.step(network.createOptimiser({ kind: 'sgd', momentum: 0 }), parameters, gradient, 1, null)
   network.read(parameters, values)
   const moves = new Set(network.slices.map(({ name, offset }) => `${name.split('/')[0]} ${values[offset]}`))
   assert.deepEqual([...moves], ['mean 0.25', 'value 1', 'logStd 2'])

@@ -37,7 +37,7 @@ function epoch(minibatches: Minibatches): number[][] {
 }
 
 test('every sample comes once an epoch, whole, in another order; the last minibatch holds the rest', () => {
-  const minibatches = new Minibatches(numbered(23), 5, seededRandom(1), new Float32Array(10))
+  const minibatches = new Minibatches(numbered(23), 5, seededRandom(1), { inputs: new Float32Array(10) })
   const orders = [epoch(minibatches), epoch(minibatches)]
   for (const batches of orders) {
     assert.deepEqual(
@@ -50,11 +50,11 @@ test('every sample comes once an epoch, whole, in another order; the last miniba
     )
   }
   assert.notDeepEqual(orders[0], orders[1])
-  assert.deepEqual(epoch(new Minibatches(numbered(23), 5, seededRandom(1), new Float32Array(10))), orders[0])
+  assert.deepEqual(epoch(new Minibatches(numbered(23), 5, seededRandom(1), { inputs: new Float32Array(10) })), orders[0])
 })
 
 test('all orders are equally likely', () => {
-  const minibatches = new Minibatches(numbered(3), 3, seededRandom(2), new Float32Array(6))
+  const minibatches = new Minibatches(numbered(3), 3, seededRandom(2), { inputs: new Float32Array(6) })
   const counts = new Map<string, number>()
   for (let i = 0; i < 6_000; i++) {
     const order = epoch(minibatches).join()
@@ -68,7 +68,7 @@ test('all orders are equally likely', () => {
 test('pictures, whose rows are long, come whole as well', () => {
   const width = 100
   const observations = Float32Array.from({ length: 6 * width }, (_, i) => i)
-  const minibatches = new Minibatches({ ...numbered(6), observations }, 4, seededRandom(4), new Float32Array(4 * width))
+  const minibatches = new Minibatches({ ...numbered(6), observations }, 4, seededRandom(4), { inputs: new Float32Array(4 * width) })
   minibatches.shuffle()
   for (let i = 0; i < minibatches.count; i++) {
     const { observations: taken, actions } = minibatches.take(i)
@@ -78,7 +78,7 @@ test('pictures, whose rows are long, come whole as well', () => {
 })
 
 test('a minibatch larger than the samples holds them all', () => {
-  const [all] = epoch(new Minibatches(numbered(4), 64, seededRandom(3), new Float32Array(8)))
+  const [all] = epoch(new Minibatches(numbered(4), 64, seededRandom(3), { inputs: new Float32Array(8) }))
   assert.deepEqual(all!.sort(), [0, 1, 2, 3])
 })
 

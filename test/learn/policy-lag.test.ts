@@ -102,7 +102,7 @@ test('a rollout has the actions of the previous weights, and the values and impo
     expected.collect(plain.weights[acting]!)
     for (const name of ['observations', 'actions', 'logProbs'] as const) assert.deepEqual(rollout[name], expected[name])
   }
-  const at = samplesOf(rollout, 16, { normaliseAdvantages: 'never', adaptiveLambda: false }, seededRandom(1), lagging.network.inputs)
+  const at = samplesOf(rollout, 16, { normaliseAdvantages: 'never', adaptiveLambda: false }, seededRandom(1), lagging.network)
   weighSamples(at)
   for (const [row, action] of rollout.actions.entries()) {
     const [then, now] = plain.weights.slice(1).map((parameters) => {

@@ -54,7 +54,7 @@ function collected(readsRows: boolean, lags: boolean) {
   return [LENGTH, LENGTH, 4, LENGTH].map((length) => {
     const { seen, rows, lastObservations, trajectory } = whole.collectUntil(parameters, (made) => made === length)
     assert.equal(rows, length * ENVIRONMENTS)
-    const all = (of: typeof seen) => of.range(0, rows, new Float32Array(rows * seen.width)).slice()
+    const all = (of: typeof seen) => of.range(0, rows, { inputs: new Float32Array(rows * seen.width) }).slice()
     return [all(seen), all(seen.copy()), lastObservations.slice(), trajectory.values.slice(), trajectory.nextValues.slice()]
   })
 }

@@ -2,9 +2,10 @@
  * Copies parameters between an arena, which holds them padded and reordered for the kernels (packing.ts), and a flat array in canonical
  * order, which is the same for all engines. The array passes through a staging buffer in the kernels' memory, piece by piece.
  */
+
+import type { Block } from '../plan/packing.ts'
 import type { KernelExports } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
-import type { Block } from './packing.ts'
 
 /** read: canonical = arena. write: arena = canonical. add: arena += canonical. The numbers must match kernels/assembly/packing.ts. */
 const DIRECTIONS = { read: 0, write: 1, add: 2 }

@@ -2,26 +2,26 @@
 
 import type { Arena, Encoder } from '../engine.ts'
 import type { NetworkLayout, Part } from '../layout/layout.ts'
-import { KernelPasses, type PassOptions } from './passes.ts'
-import { FEATURES } from './plan.ts'
+import { FEATURES } from '../plan/plan.ts'
+import type { CreatePasses, LayoutPasses, PassOptions } from './passes.ts'
 
 export class EncodedPasses {
   readonly encoder: Encoder
   /** Where the encoder's parameters begin in an arena, in floats. They follow the rest of the actor's. */
   readonly encoderFrom: number
-  readonly #images: KernelPasses
-  readonly #actor: KernelPasses
+  readonly #images: LayoutPasses
+  readonly #actor: LayoutPasses
 
   /** `shared` are the critics' parts that have an `encoder`. */
-  constructor(layout: NetworkLayout, shared: readonly Part[], options: PassOptions) {
+  constructor(layout: NetworkLayout, shared: readonly Part[], options: PassOptions, createPasses: CreatePasses) {
     const afterEncoder =
       layout.parts.length === 0
         ? { ...layout, parts: shared, torso: layout.torso.slice(shared[0]!.encoder!.length) }
         : { ...layout, parts: layout.parts.map((part) => shared.find(({ offset }) => offset === part.offset) ?? part) }
-    const actor = new KernelPasses(afterEncoder, options, null)
+    const actor = createPasses(afterEncoder, options, null)
     const parts = shared.map(({ encoder, ...part }) => ({ ...part, layers: encoder! }))
     const outputs = [{ name: FEATURES, size: parts.reduce((sum, { outputSize }) => sum + outputSize, 0), kind: 'head' } as const]
-    const images = new KernelPasses({ ...layout, parts, torso: [], heads: [], vectors: [], outputs }, options, null, actor.inputs)
+    const images = createPasses({ ...layout, parts, torso: [], heads: [], vectors: [], outputs }, options, null, actor.inputs)
     this.#actor = actor
     this.#images = images
     this.encoderFrom = images.from

@@ -5,18 +5,18 @@
 
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength, shapeError } from '../../util/shapes.ts'
-import type { Arena, Encoder, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import type { Arena, Encoder, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState, RateRange } from '../engine.ts'
 import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { momentKinds } from '../optimisers.ts'
+import { Packing } from '../plan/packing.ts'
 import { type Direction, repack } from './canonical.ts'
 import { EncodedPasses } from './encoded.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
 import { partsOf } from './kernels/parts.ts'
-import { COEFFICIENTS, takeStep } from './optimisers.ts'
-import { Packing } from './packing.ts'
-import { KernelPasses } from './passes.ts'
+import { COEFFICIENTS, takeStep, writeCoefficients } from './optimisers.ts'
+import { type CreatePasses, KernelPasses, type LayoutPasses } from './passes.ts'
 import { RecurrentPasses } from './recurrent.ts'
 
 export interface WasmNetwork extends EngineNetwork {
@@ -39,8 +39,8 @@ class WasmArena implements Arena {
 interface Planned {
   readonly maxBatch: number
   readonly packing: Packing
-  readonly acting: KernelPasses | RecurrentPasses | EncodedPasses
-  readonly critics: KernelPasses | null
+  readonly acting: LayoutPasses | RecurrentPasses | EncodedPasses
+  readonly critics: LayoutPasses | null
   readonly encoded: EncodedPasses | null
   readonly buffers: number[]
 }
@@ -50,7 +50,9 @@ export class KernelNetwork implements WasmNetwork {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]
+  rateRanges: readonly RateRange[] = []
   readonly #layout: NetworkLayout
+  readonly #createPasses: CreatePasses
   readonly #kernels: Kernels['exports']
   readonly #heap: Heap
   readonly #helpers: (() => Helpers) | null
@@ -60,9 +62,18 @@ export class KernelNetwork implements WasmNetwork {
   /** Scalar arguments for the kernels that process whole arenas, which read them from memory. */
   readonly #coefficients: Float32Array
   readonly #owned: number[] = []
+  /** The parameters of `rateRanges` before a step. Null until a step has such ranges. */
+  #before: Arena | null = null
 
-  /** `helpers` provides the threads that share large batches. */
-  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null) {
+  /** `helpers` provides the threads that share large batches. With `createPasses`, another engine computes the passes. */
+  constructor(
+    spec: NetworkSpec,
+    maxBatch: number,
+    kernels: Kernels,
+    heap: Heap,
+    helpers: (() => Helpers) | null = null,
+    createPasses: CreatePasses = (...given) => new KernelPasses(...given),
+  ) {
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shapeError(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
     }
@@ -75,6 +86,7 @@ export class KernelNetwork implements WasmNetwork {
     this.#kernels = kernels.exports
     this.#heap = heap
     this.#helpers = helpers
+    this.#createPasses = createPasses
     this.#coefficients = heap.floats(this.#allocate(COEFFICIENTS * 4), COEFFICIENTS)
     this.#planned = this.#plan(maxBatch)
     this.#packing = this.#planned.packing
@@ -84,12 +96,17 @@ export class KernelNetwork implements WasmNetwork {
     return this.#planned.maxBatch
   }
 
-  get critics(): KernelPasses | null {
+  get critics(): LayoutPasses | null {
     return this.#planned.critics
   }
 
   get encoder(): Encoder | undefined {
     return this.#planned.encoded?.encoder
+  }
+
+  /** The floats at the front of an arena that a step leaves out, if it delays the actor. */
+  get actorSize(): number {
+    return this.#planned.encoded?.encoderFrom ?? this.critics?.from ?? 0
   }
 
   reserve(rows: number): void {
@@ -152,10 +169,6 @@ export class KernelNetwork implements WasmNetwork {
     this.#kernels.follow(this.address(target), this.address(parameters), this.#packing.size, this.#coefficients.byteOffset)
   }
 
-  scaleChange(parameters: Arena, before: Arena, from: number, to: number, factor: number): void {
-    this.#kernels.scaleChange(this.address(parameters) + from * 4, this.address(before) + from * 4, to - from, factor)
-  }
-
   createOptimiser(spec: OptimiserSpec): OptimiserState {
     return { spec, moments: momentKinds(spec).map(() => this.allocate()), count: 0 }
   }
@@ -172,14 +185,16 @@ export class KernelNetwork implements WasmNetwork {
     const g = this.address(gradient)
     const size = this.#packing.size
     // The actor's parameters come first in the arena. With delayed actor updates, they skip steps and have their own step count.
-    const delayedActorSize = actorPeriod > 1 ? (this.#planned.encoded?.encoderFrom ?? this.critics?.from ?? 0) : 0
+    const delayedActorSize = actorPeriod > 1 ? this.actorSize : 0
     const from = optimiser.count % actorPeriod === 0 ? 0 : delayedActorSize
     const norm = Math.sqrt(this.#kernels.dot(g + from * 4, g + from * 4, size - from))
     if (!Number.isFinite(norm)) return norm
     const scale = maxNorm !== null && norm > maxNorm ? maxNorm / norm : 1
     const count = ++optimiser.count
+    const before = this.#keepRanges(parameters)
     if (from < delayedActorSize) this.#stepRange(optimiser, Math.ceil(count / actorPeriod), p, g, 0, delayedActorSize, learningRate, scale)
     this.#stepRange(optimiser, count, p, g, delayedActorSize, size, learningRate, scale)
+    for (const { from, to, factor } of this.rateRanges) this.#kernels.scaleChange(p + from * 4, before + from * 4, to - from, factor)
     this.critics?.afterStep(p)
     return norm
   }
@@ -200,11 +215,20 @@ export class KernelNetwork implements WasmNetwork {
       address: (arena: Arena) => this.address(arena),
     }
     const shared = made.critics?.parts.filter(({ encoder }) => encoder !== undefined) ?? []
-    const encoded = shared.length === 0 ? null : new EncodedPasses(made, shared, options)
+    const encoded = shared.length === 0 ? null : new EncodedPasses(made, shared, options, this.#createPasses)
     const acting =
-      made.memory === null ? (encoded ?? new KernelPasses(made, options, null)) : new RecurrentPasses(made, made.memory, options)
-    const critics = made.critics === null ? null : new KernelPasses(made.critics, options, 'actions')
+      made.memory === null ? (encoded ?? this.#createPasses(made, options, null)) : new RecurrentPasses(made, made.memory, options)
+    const critics = made.critics === null ? null : this.#createPasses(made.critics, options, 'actions')
     return { maxBatch, packing, acting, critics, encoded, buffers }
+  }
+
+  /** Copies the parameters in `rateRanges`, and returns the address of the arena that holds the copy. */
+  #keepRanges({ data }: Arena): number {
+    const [first, last] = [this.rateRanges[0], this.rateRanges.at(-1)]
+    if (first === undefined || last === undefined) return 0
+    this.#before ??= this.allocate()
+    this.#before.data.set(data.subarray(first.from, last.to), first.from)
+    return this.address(this.#before)
   }
 
   /** Applies optimiser step number `count` to the floats in [from, to). */
@@ -221,7 +245,8 @@ export class KernelNetwork implements WasmNetwork {
     const at = from * 4
     const first = this.address(moments[0]!) + at
     const second = moments[1] === undefined ? 0 : this.address(moments[1]) + at
-    takeStep(this.#kernels, this.#coefficients, spec, count, p + at, g + at, first, second, to - from, rate, scale)
+    writeCoefficients(this.#coefficients, spec, count, rate, scale)
+    takeStep(this.#kernels, this.#coefficients, spec, p + at, g + at, first, second, to - from)
   }
 
   #allocate(bytes: number, owned = this.#owned): number {

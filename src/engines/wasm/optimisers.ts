@@ -17,29 +17,30 @@ const LEAST_MOMENT = 1e-30
 
 /**
  * Applies one optimiser step to `parameters`. `parameters`, `gradient` and the optimiser's moments `first` and `second` are addresses of
- * arrays of `size` floats. `count` is the number of this step, from 1. The gradient is first multiplied by `scale`. `k` is the buffer for
- * the coefficients in the kernels' memory, and is overwritten.
+ * arrays of `size` floats. `k` lies in the kernels' memory, and holds the step's coefficients.
  */
 export function takeStep(
   kernels: KernelExports,
   k: Float32Array,
-  spec: OptimiserSpec,
-  count: number,
+  { kind }: OptimiserSpec,
   parameters: number,
   gradient: number,
   first: number,
   second: number,
   size: number,
-  learningRate: number,
-  scale: number,
 ): void {
+  if (kind === 'sgd' || kind === 'rmsprop') kernels[kind](parameters, gradient, first, size, k.byteOffset)
+  else kernels.adam(parameters, gradient, first, second, size, k.byteOffset)
+}
+
+/** Writes the coefficients of step number `count`, from 1, to `k`. The step first multiplies the gradient by `scale`. */
+export function writeCoefficients(k: Float32Array, spec: OptimiserSpec, count: number, learningRate: number, scale: number): void {
   k[0] = scale
   switch (spec.kind) {
     case 'sgd':
       k[1] = spec.momentum
       k[2] = -learningRate
       k[3] = LEAST_MOMENT
-      kernels.sgd(parameters, gradient, first, size, k.byteOffset)
       return
     case 'rmsprop':
       k[1] = spec.decay
@@ -48,7 +49,6 @@ export function takeStep(
       k[4] = spec.epsilonInside ? spec.epsilon : 0
       k[5] = spec.epsilonInside ? 0 : spec.epsilon
       k[6] = LEAST_MOMENT
-      kernels.rmsprop(parameters, gradient, first, size, k.byteOffset)
       return
     case 'adam':
     case 'adamw':
@@ -61,7 +61,6 @@ export function takeStep(
       k[7] = spec.epsilon
       k[8] = spec.kind === 'adamw' ? 1 - learningRate * spec.weightDecay : 1
       k[9] = LEAST_MOMENT
-      kernels.adam(parameters, gradient, first, second, size, k.byteOffset)
   }
 }
 

@@ -11,16 +11,17 @@ import { copy } from '../../util/copy.ts'
 import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, Critics, Memory, NetworkOutput } from '../engine.ts'
 import type { NetworkLayout } from '../layout/layout.ts'
+import type { Allocate, HeadBuffers } from '../plan/matrices.ts'
+import { type Packing, roundUp } from '../plan/packing.ts'
+import { Planner } from '../plan/plan.ts'
+import type { Program, Step } from '../plan/steps.ts'
+import type { WayToActions } from '../plan/to-actions.ts'
 import type { Helpers } from './kernels/helper.ts'
 import { BLOCK_ALIGNMENT } from './kernels/limits.ts'
 import type { KernelExports } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
 import { firstRowOf, partsOf } from './kernels/parts.ts'
-import type { Allocate, HeadBuffers } from './matrices.ts'
-import { type Packing, roundUp } from './packing.ts'
-import { Planner } from './plan.ts'
-import { type Program, STEP_WORDS, type Step, writeSteps } from './steps.ts'
-import type { WayToActions } from './to-actions.ts'
+import { STEP_WORDS, writeSteps } from './records.ts'
 
 /** A list of steps that has been written to the kernels' memory. */
 interface Loaded {
@@ -59,13 +60,25 @@ export interface PassOptions {
   address(arena: Arena): number
 }
 
-export class KernelPasses implements Critics {
+/** The passes of one layout, such as an actor's or its critics'. */
+export interface LayoutPasses extends Critics {
+  /** Where the parameters of these passes begin in an arena, in floats. */
+  readonly from: number
+  /** Call this after the CPU's optimiser has changed the parameters at that address. */
+  afterStep(parameters: number): void
+}
+
+/** Creates passes, with the arguments of `KernelPasses`. */
+export type CreatePasses = (...given: ConstructorParameters<typeof KernelPasses>) => LayoutPasses
+
+export class KernelPasses implements LayoutPasses {
   readonly inputs: Float32Array
   readonly actions: Float32Array
   readonly features: Float32Array
   readonly featureGradient: Float32Array
-  /** Where the parameters of these passes begin in an arena, in floats. */
+  /** Where the parameters of these passes begin in an arena, and how much of it they take, in floats. */
   readonly from: number
+  readonly size: number
   readonly normalisesBatches: boolean
   readonly batchStatistics: readonly Float32Array[]
   readonly #options: PassOptions
@@ -78,7 +91,6 @@ export class KernelPasses implements Critics {
   readonly #backward: Pass
   readonly #afterStep: Loaded
   readonly #toActions: (Pass & { readonly actions: Output }) | null
-  readonly #size: number
   /**
    * The address of the buffers for the gradients of a batch's second and later parts. With helper threads each part has its own buffer;
    * otherwise all parts reuse the same buffer. `actionGradient` also discards the parameter gradients that it does not need here.
@@ -106,8 +118,9 @@ export class KernelPasses implements Critics {
     this.actions = heap.floats(actions, maxBatch * width)
     this.#inputSize = layout.inputSize - width
     this.from = packing.size
-    const made = new Planner(layout, { maxBatch, allocate, memory: heap.memory, packing }).plan(by && { address: actions })
-    this.#size = packing.size - this.from
+    const fill = (address: number, words: Uint32Array): void => new Uint32Array(heap.memory.buffer, address, words.length).set(words)
+    const made = new Planner(layout, { maxBatch, allocate, fill, packing }).plan(by && { address: actions })
+    this.size = packing.size - this.from
     this.#chunk = made.chunk
     this.#afterStep = this.#load(made.afterStep)
     // Batch normalisation needs statistics over all rows, so such a batch is not split into parts.
@@ -145,7 +158,7 @@ export class KernelPasses implements Critics {
     this.#forwardBy(this.#heldForward, parameters, observations, batch)
   }
 
-  /** Call this after an optimiser has changed `parameters`. It rescales the weights before each batch normalisation to unit length. */
+  /** Rescales the weights before each batch normalisation to unit length. */
   afterStep(parameters: number): void {
     const { address, count } = this.#afterStep
     if (count > 0) this.#options.kernels.run(address, count, 0, 1, parameters, 0, 0, 0, 0)
@@ -166,25 +179,43 @@ export class KernelPasses implements Critics {
     const from = address(parameters)
     const to = address(gradient)
     this.#checkBatch(batch, observations)
-    this.#checkPaired(batch)
+    this.requirePaired(batch)
     this.#run(this.#backward, from, to, batch)
   }
 
   actionGradient(parameters: Arena, batch: number): Float32Array {
     const pass = this.#toActions
     if (pass === null) throw shapeError('The network has no critics, so there are no actions to differentiate by.')
-    this.#checkPaired(batch)
+    this.requirePaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
-    const gradient = this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
+    return this.endAtActions()
+  }
+
+  /** Begins a forward pass without computing it. Returns the address of the observations in the kernels' memory. */
+  begin(observations: Float32Array, batch: number): number {
+    this.#checkBatch(batch, observations)
+    this.#batch = batch
+    this.#observations = this.#locate(observations)
+    return this.#observations
+  }
+
+  /** Ends `actionGradient`, and returns the view that holds its result. */
+  endAtActions(): Float32Array {
+    const { actions } = this.#toActions!
+    const gradient = this.#view(actions, actions.gradientViews, actions.buffers.gradient)
     if (this.#isCritic) this.#batch = 0
     return gradient
   }
 
+  /** Throws unless the last forward pass had `batch` rows. */
+  requirePaired(batch: number): void {
+    if (batch === this.#batch) return
+    throw shapeError(`The backward pass was asked for ${batch} rows, but the last forward pass had ${this.#batch}; use the same batch.`)
+  }
+
   #forwardBy(pass: Pass, parameters: Arena, observations: Float32Array, batch: number): void {
     const address = this.#options.address(parameters)
-    this.#checkBatch(batch, observations)
-    this.#observations = this.#locate(observations)
-    this.#batch = batch
+    this.begin(observations, batch)
     this.#run(pass, address, 0, batch)
   }
 
@@ -248,7 +279,7 @@ export class KernelPasses implements Critics {
   #add(gradient: number, partial: number): void {
     const { kernels, coefficients } = this.#options
     coefficients[0] = 1
-    kernels.axpy(gradient + this.from * 4, partial + this.from * 4, this.#size, coefficients.byteOffset)
+    kernels.axpy(gradient + this.from * 4, partial + this.from * 4, this.size, coefficients.byteOffset)
   }
 
   /** Returns the address of the observations in the kernels' memory, after copying them there if necessary. */
@@ -279,10 +310,5 @@ export class KernelPasses implements Critics {
       throw shapeError(`A batch of ${batch} rows was given to a network that takes 1 to ${maxBatch}.`)
     }
     requireLength('observations', observations, batch * this.#inputSize)
-  }
-
-  #checkPaired(batch: number): void {
-    if (batch === this.#batch) return
-    throw shapeError(`The backward pass was asked for ${batch} rows, but the last forward pass had ${this.#batch}; use the same batch.`)
   }
 }

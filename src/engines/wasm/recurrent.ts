@@ -9,8 +9,9 @@ import type { Arena, Memory } from '../engine.ts'
 import { GATES, gruGradient, gruStep, type Tanh } from '../gru.ts'
 import type { DenseLayer, MemoryCell } from '../layout/layers.ts'
 import type { Head, NetworkLayout } from '../layout/layout.ts'
+import { ACTIVATIONS } from '../plan/steps.ts'
 import { KernelPasses, type PassOptions } from './passes.ts'
-import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
+import { STEP_WORDS, writeSteps } from './records.ts'
 
 /** The name of the output of the two projections that feed the GRU's gates. */
 const TO_GATES = 'gates'

@@ -17,13 +17,14 @@ import { Helpers } from './kernels/helper.ts'
 import type { KernelBuild } from './kernels/load.ts'
 import { createMemory, Heap } from './kernels/memory.ts'
 import { PARTS_MAX } from './kernels/parts.ts'
-import { KernelNetwork, type WasmNetwork } from './network.ts'
+import { KernelNetwork } from './network.ts'
+import type { CreatePasses } from './passes.ts'
 
 export interface WasmEngine extends Engine {
   readonly memory: WebAssembly.Memory
   /** The build of the kernels in use: the fastest on this machine that the `deterministic` option allows. */
   readonly kernels: KernelBuild
-  build(spec: NetworkSpec, maxBatch: number): WasmNetwork
+  build(spec: NetworkSpec, maxBatch: number, createPasses?: CreatePasses): KernelNetwork
 }
 
 export interface WasmEngineOptions extends EngineOptions {
@@ -44,9 +45,9 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
     name: relaxed ? 'wasm' : 'wasm deterministic',
     memory,
     kernels: kernels.build,
-    build: (spec, maxBatch) => {
+    build: (spec, maxBatch, createPasses) => {
       requireLayers(spec, 'the engine wasm', `use ${flag('engine', 'tfjs')}`)
-      return new KernelNetwork(spec, maxBatch, kernels, heap, helpers)
+      return new KernelNetwork(spec, maxBatch, kernels, heap, helpers, createPasses)
     },
   }
 }

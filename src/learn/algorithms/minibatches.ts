@@ -9,7 +9,7 @@
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { FloatRows, LONG_ROW, type ObservationRows } from '../collect/observation-rows.ts'
+import { FloatRows, LONG_ROW, type ObservationRows, observationsOf, type Reader } from '../collect/observation-rows.ts'
 import type { RolloutMemory } from '../collect/rollout.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { randomField, type StateFields } from '../state.ts'
@@ -58,6 +58,7 @@ export class Minibatches {
   readonly count: number
   readonly #source: Samples
   readonly #seen: ObservationRows
+  readonly #network: Reader
   readonly #random: SeededRandom
   /** The positions in `#order` at which each minibatch begins, followed by the end of the last one. */
   readonly #bounds: readonly number[]
@@ -73,16 +74,16 @@ export class Minibatches {
 
   /**
    * Makes minibatches of `size` samples, or a single minibatch if `source` has fewer. If `dealing` is given, it sets the number of
-   * minibatches instead. With a recurrent network, a minibatch holds all steps of at least one environment. `inputs` has room for the
-   * observations of one minibatch.
+   * minibatches instead. With a recurrent network, a minibatch holds all steps of at least one environment. `network` has room for one
+   * minibatch.
    */
-  constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array, dealing?: Dealing) {
+  constructor(source: Samples, size: number, random: SeededRandom, network: Reader, dealing?: Dealing) {
     const rows = source.logProbs.length
     const steps = source.memory?.steps ?? 1
     const sequences = rows / steps
     this.#seen = source.seen ?? new FloatRows(source.observations, source.observations.length / rows)
-    const { width } = this.#seen
-    const isLong = width >= LONG_ROW
+    this.#network = network
+    const isLong = this.#seen.width >= LONG_ROW
     this.#source = source
     this.#random = random
     this.#steps = steps
@@ -94,12 +95,7 @@ export class Minibatches {
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
     this.#from = new Uint32Array(rows)
     this.#shuffled = mapArrays(isLong ? { ...source, observations: new Float32Array(0) } : source, (array) => array.slice() as typeof array)
-    this.all = Array.from({ length: this.count }, (_, i) => {
-      const first = bound(i) * steps
-      const end = bound(i + 1) * steps
-      const batch = rowsOf(this.#shuffled, first, end)
-      return isLong ? { ...batch, observations: inputs.subarray(0, (end - first) * width) } : batch
-    })
+    this.all = Array.from({ length: this.count }, (_, i) => rowsOf(this.#shuffled, bound(i) * steps, bound(i + 1) * steps))
   }
 
   /** Copies the shuffled order of `before`, if the two orders have the same length. */
@@ -130,10 +126,8 @@ export class Minibatches {
   take(index: number): Samples {
     const batch = this.all[index]!
     if (this.#shuffled.observations.length > 0) return batch
-    const rows = batch.logProbs.length
-    const first = this.#bounds[index]! * this.#steps
-    for (let row = 0; row < rows; row++) this.#seen.read(this.#from[first + row]!, batch.observations, row)
-    return batch
+    const rows = this.#from.subarray(this.#bounds[index]! * this.#steps, this.#bounds[index + 1]! * this.#steps)
+    return { ...batch, observations: observationsOf(this.#network, this.#seen, rows) }
   }
 
   #copyInOrder(): void {

@@ -125,10 +125,15 @@ export class UpdateStep {
     return maxGradientNorm === null ? null : maxGradientNorm / weight
   }
 
-  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. `weight` is as in `normLimit`. */
+  /**
+   * Makes one optimiser step. If the gradient is not finite, changes nothing and returns false; on a GPU, the next call does so instead.
+   * `weight` is as in `normLimit`.
+   */
   apply(gradient: Arena, weight = 1): boolean {
     const { actorPeriod } = this.#settings
-    this.gradientNorm = this.#network.step(
+    const network = this.#network
+    this.gradientNorm = (network.queueStep ?? network.step).call(
+      network,
       this.optimiser,
       this.#parameters,
       gradient,

@@ -3,6 +3,7 @@
  * and scales and stacks it when it is read. Both give the same bits.
  */
 
+import type { CodedRows, EngineNetwork, StoredObservations } from '../../engines/engine.ts'
 import type { BoxSpace } from '../../envs/types.ts'
 import { isCamera } from '../../envs/wrappers/spans.ts'
 import { FrameStore } from '../frames/store.ts'
@@ -15,13 +16,24 @@ export function storesFrames({ low, parts = [] }: BoxSpace): boolean {
   return low.length >= LEAST_STORED_VALUES && parts.some(isCamera)
 }
 
+/** The network that observations are read for. */
+export type Reader = Pick<EngineNetwork, 'inputs' | 'select'>
+
+/** The observations `rows` of `seen`, for the next passes of `network`. Stored frames are decoded by its GPU, if it has one. */
+export function observationsOf(network: Reader, seen: ObservationRows, rows: Uint32Array): Float32Array {
+  if (network.select && seen instanceof StoredRows) return network.select(seen, rows)
+  const { inputs } = network
+  for (let i = 0; i < rows.length; i++) seen.read(rows[i]!, inputs, i)
+  return inputs.subarray(0, rows.length * seen.width)
+}
+
 export interface ObservationRows {
   readonly count: number
   readonly width: number
   /** Writes observation `row` to row `to` of `into`. */
   read(row: number, into: Float32Array, to: number): void
-  /** The observations [from, to). The result is a view of these rows or of the beginning of `room`. */
-  range(from: number, to: number, room: Float32Array): Float32Array
+  /** The observations [from, to), for the next passes of `network`. */
+  range(from: number, to: number, network: Reader): Float32Array
   copy(): ObservationRows
 }
 
@@ -55,7 +67,8 @@ export class FloatRows implements ObservationRows {
 }
 
 /** Step t of environment b is row t * `environments` + b. */
-export class StoredRows implements ObservationRows {
+export class StoredRows implements ObservationRows, StoredObservations {
+  version = 0
   readonly count: number
   readonly width: number
   readonly #space: BoxSpace
@@ -72,6 +85,7 @@ export class StoredRows implements ObservationRows {
 
   /** Stores all `observations`, from row `first` on. */
   write(first: number, observations: Float32Array): void {
+    this.version++
     for (let i = 0; i < observations.length / this.width; i++)
       this.#store.write(first + i, observations, i, Math.max(-1, first + i - this.#environments))
   }
@@ -80,14 +94,18 @@ export class StoredRows implements ObservationRows {
     this.#store.read(row, into, to)
   }
 
-  range(from: number, to: number, room: Float32Array): Float32Array {
-    for (let row = from; row < to; row++) this.#store.read(row, room, row - from)
-    return room.subarray(0, (to - from) * this.width)
+  range(from: number, to: number, network: Reader): Float32Array {
+    const rows = Uint32Array.from({ length: to - from }, (_, i) => from + i)
+    return observationsOf(network, this, rows)
+  }
+
+  coded(): CodedRows {
+    return this.#store.coded(this.count)
   }
 
   copy(): StoredRows {
     const copy = new StoredRows(this.#space, this.count, this.#environments)
-    const room = new Float32Array(this.width)
+    const room = { inputs: new Float32Array(this.width) }
     for (let row = 0; row < this.count; row++) copy.write(row, this.range(row, row + 1, room))
     return copy
   }
@@ -95,6 +113,8 @@ export class StoredRows implements ObservationRows {
   /** Takes over the first rows of `other` without copying them. The rows of `other` are then undefined until they are written again. */
   take(other: StoredRows): void {
     const spare = this.#store
+    this.version++
+    other.version++
     this.#store = other.#store
     other.#store = spare.slots >= other.count ? spare : new FrameStore(this.#space, other.count)
   }

@@ -34,7 +34,7 @@ export function rescore(
     const to = Math.min(rows, from + batch)
     const of = <T extends Actions | Uint8Array>(all: T) => all.subarray((all.length / rows) * from, (all.length / rows) * to) as T
     const memory = begins && { states, begins: of(begins), after: states, every: every.subarray(0, (to - from) * units) }
-    network.forward(parameters, seen.range(from, to, network.inputs), to - from, memory)
+    network.forward(parameters, seen.range(from, to, network), to - from, memory)
     values.set(network.output('value'), from)
     forbidChoices(network, masks && of(masks))
     if (logProbs) policy.evaluate(of(actions), of(logProbs))

@@ -8,6 +8,7 @@ import { allocateShared } from '../../util/memory.ts'
 import { misfit, type StateFields, usedField } from '../state.ts'
 import { type BytePlane, decode, decodeFour, encode, hashOf, matches, type Strided, type Table, tableOf } from './codes.ts'
 import type { PlanarPart } from './layout.ts'
+import type { Pieces } from './pieces.ts'
 import { PlanePool } from './pool.ts'
 
 /** As a predecessor: look for equal planes among all that were written with this predecessor, by their hashes. */
@@ -105,6 +106,21 @@ export class PlaneSlots {
       if (isFour) decodeFour(this.#four, length >> 2, into, to, planes)
       const done = isFour ? length & ~3 : 0
       for (let i = 0; i < (isFour ? 4 : 1); i++, plane++) if (done < length) this.#readPlane(first, plane, done, into, to + i)
+    }
+  }
+
+  /** Appends the three numbers of each plane in `slot` to `into`, as `CodedRows.planes` has them. */
+  describe(slot: number, pieces: Pieces, into: number[]): void {
+    for (let plane = 0; plane < this.part.planes; plane++) {
+      const reference = this.#references[slot * this.part.planes + plane]!
+      if (reference === 0) {
+        into.push(0, 0, 0)
+        continue
+      }
+      const [coding, number] = [codingOf(reference), numberOf(reference)]
+      const [pool, { bytes }] = [this.#pools[coding]!, CODINGS[coding]!]
+      const table = coding === FLOATS ? 0 : pieces.address(this.#table(coding, plane).values)
+      into.push(pieces.address(pool.chunk(number).words) + (pool.start(number) * bytes) / 4, bytes, table)
     }
   }
 

@@ -3,11 +3,13 @@
  * an image is kept once, as the raw values in the narrowest type that holds that frame exactly, so scaling and stacking happen in `read`.
  * Any row can be written to any slot at any time. Memory grows with the frames that are in use; `storeBytes` in layout.ts predicts it.
  */
+import type { CodedRows } from '../../engines/engine.ts'
 import type { PackedObservations, StoredSpace } from '../../ports/frames.ts'
 import { CODINGS } from '../../util/codings.ts'
 import { allocateShared } from '../../util/memory.ts'
 import { restoreFields, type StateFields, saveFields, usedField } from '../state.ts'
 import { type Run, storeLayout } from './layout.ts'
+import { Pieces } from './pieces.ts'
 import { PlaneSlots } from './planes.ts'
 
 export class FrameStore {
@@ -79,6 +81,22 @@ export class FrameStore {
     this.#row ??= new Float32Array(this.width)
     this.read(slot, this.#row, 0)
     into.set(this.#row.subarray(first, first + count), to)
+  }
+
+  /** Describes the first `filled` slots for a GPU, without copying a frame. The result is valid until the next `write`. */
+  coded(filled: number): CodedRows {
+    const pieces = new Pieces()
+    const ofRuns = this.#runs.map(({ from, size }) => ({ from, planes: 1, length: size, isInterleaved: false }))
+    const ofPlanar = this.#planar.map(({ part: { from, planes, length, isImage } }) => ({ from, planes, length, isInterleaved: isImage }))
+    const planes: number[] = []
+    for (let slot = 0, at = pieces.address(this.#plain); slot < filled; slot++) {
+      for (const { size } of this.#runs) {
+        planes.push(at, Float32Array.BYTES_PER_ELEMENT, 0)
+        at += size
+      }
+      for (const part of this.#planar) part.describe(slot, pieces, planes)
+    }
+    return { pieces: pieces.all, parts: [...ofRuns, ...ofPlanar], planes: Uint32Array.from(planes) }
   }
 
   /** A copy of the first `filled` slots, for another thread or peer. */

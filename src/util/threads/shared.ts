@@ -25,3 +25,16 @@ export function drain<Message>(port: Port, take: (message: Message) => void): vo
   for (let packet = receiveMessageOnPort(port as MessagePort); packet; packet = receiveMessageOnPort(port as MessagePort))
     take(packet.message)
 }
+
+/** A waiting thread spins this many times (about 100 microseconds) before it sleeps, because a wake-up often takes longer than the wait. */
+const SPINS = 20_000
+
+/** Waits until `good` is true of the word at `place`. Returns false if `deadlineMs` passes without a wake-up. */
+export function awaitWord(words: Int32Array, place: number, good: (value: number) => boolean, deadlineMs?: number): boolean {
+  for (let i = 0; i < SPINS; i++) if (good(Atomics.load(words, place))) return true
+  for (;;) {
+    const seen = Atomics.load(words, place)
+    if (good(seen)) return true
+    if (Atomics.wait(words, place, seen, deadlineMs) === 'timed-out') return false
+  }
+}

@@ -4,8 +4,8 @@
  *
  * Work is handed out through a control block of Int32 words in that memory. The caller describes a pass and writes the number of parts to
  * OPEN. Every thread, including the caller, claims a part by decrementing OPEN, and increments DONE when it has finished. So the caller
- * never waits for a helper that has not claimed a part, and does all the work if no helper starts. Threads spin SPINS times (about 100
- * microseconds) before they sleep, because a pass is often shorter than a wake-up. Helpers end with the thread that started them.
+ * never waits for a helper that has not claimed a part, and does all the work if no helper starts. Helpers end
+ * with the thread that started them.
  *
  * This module is its own worker entry point, so it works the same in the source tree and in the published package.
  */
@@ -15,13 +15,12 @@ import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { ownEntry } from '../../../util/own-files.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
+import { awaitWord } from '../../../util/threads/shared.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
 import { instantiate, type KernelExports, type Kernels } from './load.ts'
 import type { Heap } from './memory.ts'
 import { firstRowOf, partsOf } from './parts.ts'
 import { Payoff } from './payoff.ts'
-
-const SPINS = 20_000
 
 /** Indices into the control block. OPEN and DONE are in different cache lines, and the description of a pass begins at PASS. */
 const OPEN = 0
@@ -141,16 +140,6 @@ class PartTaker {
       this.#run(steps + this.#thread * stepsStride, 0, count, chunk, parameters, observations, into, begin, end)
       if (Atomics.add(words, DONE, 1) === parts - 1) Atomics.notify(words, DONE)
     }
-  }
-}
-
-/** Waits until `good` is true of the word at `place`. Returns false if `deadlineMs` passes without a wake-up. */
-function awaitWord(words: Int32Array, place: number, good: (value: number) => boolean, deadlineMs?: number): boolean {
-  for (let i = 0; i < SPINS; i++) if (good(Atomics.load(words, place))) return true
-  for (;;) {
-    const seen = Atomics.load(words, place)
-    if (good(seen)) return true
-    if (Atomics.wait(words, place, seen, deadlineMs) === 'timed-out') return false
   }
 }
 

@@ -205,7 +205,7 @@ export class CriticReplay {
     const values = new Float32Array(observations.count)
     for (let from = 0; from < values.length; from += network.maxBatch) {
       const to = Math.min(values.length, from + network.maxBatch)
-      network.forward(this.#parameters, observations.range(from, to, network.inputs), to - from)
+      network.forward(this.#parameters, observations.range(from, to, network), to - from)
       values.set(network.output('value'), from)
     }
     return values

@@ -83,14 +83,14 @@ export class Epochs {
   readonly #limitsEntropy: boolean
 
   constructor(learning: Learning, own: Hyperparameters, { algorithm, network: spec }: LearnerSettings) {
-    const { network, parameters, policy, actionSpace } = learning
+    const { network, policy, actionSpace } = learning
     this.#learning = learning
     this.#settings = own
     this.#horizonSteps = algorithm.horizonSteps
     this.#gradient = network.allocate()
     this.#loss = new PpoLoss(network, policy)
     const hasOneRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 && !hasTables(spec)
-    this.#policyRate = hasOneRate ? null : new PolicyRate(network, parameters, own.logStdRate, own.flatCopyScale)
+    this.#policyRate = hasOneRate ? null : new PolicyRate(network, own.logStdRate, own.flatCopyScale)
     const isContinuous = actionSpace.kind !== 'discrete' && actionSpace.low.length > 0
     this.#amounts = own.smoothAmounts && 'ordered' in actionSpace ? actionSpace : null
     this.#bounded = isContinuous && own.normaliseAdvantages === 'running' ? actionSpace : null
@@ -187,14 +187,10 @@ export class Epochs {
     if (targetKl !== null && terms.surrogate.approximateKl > KL_TOLERANCE * targetKl) return false
     const { entropy, updates } = this.sums
     if (this.#limitsEntropy && terms.entropy > (ENTROPY_RISE.times * entropy) / updates + ENTROPY_RISE.nats) return false
-    const step = (): boolean => {
-      actor?.keepUp()
-      const isTaken = update.apply(this.#gradient)
-      actor?.keepUp()
-      return isTaken
-    }
-    const adapted = adaptiveKl === null ? null : adaptation.policyRate
-    if (this.#policyRate?.scaled(adapted, this.warmth, step) ?? step()) this.sums.addUpdate(terms, update.gradientNorm)
+    this.#policyRate?.scale(adaptiveKl === null ? null : adaptation.policyRate, this.warmth)
+    actor?.keepUp()
+    if (update.apply(this.#gradient)) this.sums.addUpdate(terms, update.gradientNorm)
+    actor?.keepUp()
     return true
   }
 }

@@ -6,7 +6,7 @@
  * slowly than the rest of the policy: the dense head's weights for those outputs (BESIDE_ROWS), and the layer that reads the whole table as
  * a flat vector (FLAT_COPY).
  */
-import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { EngineNetwork } from '../../../engines/engine.ts'
 import type { DenseLayer } from '../../../engines/layout/layers.ts'
 import { layout } from '../../../engines/layout/layout.ts'
 import { flatCopySlices } from '../../networks/tables.ts'
@@ -30,8 +30,6 @@ const FULL_RATE_ROWS = 2
 
 export class PolicyRate {
   readonly #network: EngineNetwork
-  readonly #parameters: Arena
-  readonly #before: Arena
   readonly #logStdRate: number
   readonly #besideRowsRate: number
   readonly #flatCopyRate: number
@@ -39,8 +37,10 @@ export class PolicyRate {
   readonly #owners: readonly number[]
   /** The ranges of the arena whose updates are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
+  /** The arguments of `scale` that the network's rates were last set for. */
+  #scaledBy: readonly [adapted: number | null, warmth: number] | null = null
 
-  constructor(network: EngineNetwork, parameters: Arena, logStdRate: number, flatCopyRate = 1) {
+  constructor(network: EngineNetwork, logStdRate: number, flatCopyRate = 1) {
     this.#flatCopyRate = flatCopyRate
     this.#logStdRate = logStdRate
     const owners = new Float32Array(network.parameterCount)
@@ -49,10 +49,9 @@ export class PolicyRate {
     for (const { offset, length } of flatCopySlices(network.spec)) owners.fill(FLAT_COPY, offset, offset + length)
     this.#besideRowsRate = Math.min(1, FULL_RATE_ROWS / markBesideRows(network, owners))
     this.#network = network
-    this.#parameters = parameters
-    this.#before = network.allocate()
-    network.write(this.#before, owners)
-    this.#before.data.forEach((owner, at) => {
+    const packed = network.allocate()
+    network.write(packed, owners)
+    packed.data.forEach((owner, at) => {
       const last = this.#ranges.at(-1)
       if (last?.owner === owner && last.to === at) last.to++
       else if (owner !== VALUE) this.#ranges.push({ owner, from: at, to: at + 1 })
@@ -60,29 +59,22 @@ export class PolicyRate {
   }
 
   /**
-   * Runs the optimiser step `step`, and scales the resulting change of the policy's parameters by `warmth`, which is below 1 during the
+   * Makes the network's optimiser steps scale their change of the policy's parameters by `warmth`, which is below 1 during the
    * critic's warm-up. `adapted` is the factor by which `adaptiveKl` adjusts the policy's learning rate, or null without `adaptiveKl`. If
-   * `adapted` is not null, the change is also scaled by `adapted`, or by `logStdRate` for the log standard deviation. Returns the result of
-   * `step`.
+   * `adapted` is not null, the change is also scaled by `adapted`, or by `logStdRate` for the log standard deviation.
    */
-  scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
+  scale(adapted: number | null, warmth: number): void {
+    if (this.#scaledBy?.[0] === adapted && this.#scaledBy[1] === warmth) return
+    this.#scaledBy = [adapted, warmth]
     const factorOf = (owner: number) => {
       if (owner === VALUE) return 1
       const usual = warmth * (adapted === null ? 1 : owner === LOG_STD ? this.#logStdRate : adapted)
       if (owner === FLAT_COPY) return usual * this.#flatCopyRate
       return owner === BESIDE_ROWS ? usual * this.#besideRowsRate : usual
     }
-    const { rateFactors } = this.#network
-    if (rateFactors !== undefined) {
-      rateFactors.set(this.#owners.map(factorOf))
-      const isTaken = step()
-      rateFactors.fill(1)
-      return isTaken
-    }
-    this.#before.data.set(this.#parameters.data)
-    if (!step()) return false
-    for (const { owner, from, to } of this.#ranges) this.#network.scaleChange!(this.#parameters, this.#before, from, to, factorOf(owner))
-    return true
+    const network = this.#network
+    if (network.rateFactors) network.rateFactors.set(this.#owners.map(factorOf))
+    else network.rateRanges = this.#ranges.map(({ owner, from, to }) => ({ from, to, factor: factorOf(owner) }))
   }
 }
 

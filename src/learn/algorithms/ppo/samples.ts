@@ -4,6 +4,7 @@
  */
 import { exp } from '../../../util/maths.ts'
 import type { SeededRandom } from '../../../util/random.ts'
+import type { Reader } from '../../collect/observation-rows.ts'
 import type { Rollout } from '../../collect/rollout.ts'
 import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
@@ -32,13 +33,13 @@ export interface Spread extends Dealing {
   readonly normalise: boolean
 }
 
-/** `inputs` is the input buffer of the network that learns. `isDivided` is true if other peers change the policy during the rollout. */
+/** `isDivided` is true if other peers change the policy during the rollout. */
 export function samplesOf(
   rollout: Rollout,
   batchSize: number,
   { normaliseAdvantages: normalise, adaptiveLambda }: Pick<Hyperparameters, 'normaliseAdvantages' | 'adaptiveLambda'>,
   random: SeededRandom,
-  inputs: Float32Array,
+  network: Reader,
   spread?: Spread,
   isDivided = false,
 ): PpoSamples {
@@ -55,7 +56,7 @@ export function samplesOf(
   return {
     ...{ rollout, samples },
     stretches: starts.map((first) => ({ ...rowsOf(samples, first, Math.min(first + batchSize, rows)), first })),
-    minibatches: new Minibatches(samples, batchSize, random, inputs, spread),
+    minibatches: new Minibatches(samples, batchSize, random, network, spread),
     normalise: spread?.normalise ?? normalises(normalise, Math.max(batchSize, memory?.steps ?? 0)),
   }
 }

@@ -174,9 +174,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     if (!criticsOnly) this.#features?.backward(parameters, this.#critics, this.gradient)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
-    this.#range?.beforeStep(parameters)
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.gradient)) return
-    this.#range?.afterStep(parameters)
     network.follow(target, parameters, targetShare)
     this.#criticStatistics.track()
     this.countUpdate(this.#targets, this.#batch.discounts)

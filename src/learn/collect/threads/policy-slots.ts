@@ -7,7 +7,7 @@
  * The shared buffer begins with 32-bit words: the current slot (-1 before the first), then for each actor the slot that it holds (-1 for
  * none).
  */
-import type { Arena } from '../../../engines/engine.ts'
+import { type Arena, copyArena } from '../../../engines/engine.ts'
 import { waitWhile } from './waiting.ts'
 
 const CURRENT = 0
@@ -48,7 +48,7 @@ export class PolicySlots {
   /** For the learner: copies `parameters` into a free slot, and makes that slot current. */
   publish(parameters: Arena, version: number): void {
     const slot = this.#free()
-    this.#arenas[slot]!.data.set(parameters.data)
+    copyArena(this.#arenas[slot]!, parameters)
     this.#versions[slot] = version
     Atomics.store(this.#words, CURRENT, slot)
     Atomics.notify(this.#words, CURRENT)

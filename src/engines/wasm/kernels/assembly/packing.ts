@@ -1,6 +1,6 @@
 /**
  * Copies weights between a plain row-major matrix and the packed form that the kernels read, which stores panels of eight columns one after
- * another (see ../../packing.ts).
+ * another (see src/engines/plan/packing.ts).
  */
 
 /** The order must match DIRECTIONS in ../../canonical.ts. */

@@ -21,7 +21,7 @@ import { addContext, addPlaces, addRows, contextGradient, listRows, poolGradient
 import { transpose } from './transpose'
 import { columnSums } from './weight-gradient'
 
-// The kinds of step. The numbers must match the order of STEP_KINDS in src/engines/wasm/steps.ts.
+// The kinds of step. The numbers must match the order of STEP_KINDS in src/engines/plan/steps.ts.
 const DENSE: i32 = 0
 const CONV: i32 = 1
 const NORM: i32 = 2
@@ -59,7 +59,7 @@ const TAKE_ROWS: i32 = 33
 const CLEAR: i32 = 34
 
 /**
- * One step. The fields must be in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes. A batch matrix
+ * One step. The fields must be in the order of STEP_FIELDS in src/engines/plan/steps.ts. Addresses and strides are in bytes. A batch matrix
  * holds all rows of the batch, and a chunk matrix only those of the current chunk.
  */
 @unmanaged

@@ -21,7 +21,7 @@ const BLOCK: i32 = 64
 /** The columns per strip, chosen so that their sums fill eight registers. */
 const STRIP: i32 = WIDE ? 64 : 32
 const STRIP_BYTES: usize = <usize>STRIP << 2
-/** The size of a row-major copy of one block of W: half an L1 cache. Must equal SPARSE_COPY_BYTES in src/engines/wasm/matrices.ts. */
+/** The size of a row-major copy of one block of W: half an L1 cache. Must equal SPARSE_COPY_BYTES in src/engines/plan/matrices.ts. */
 const COPY_BYTES: usize = 16_384
 
 // The cost model. Its unit is an eighth of the time that a dense tile takes for one element of A (2 ns for 64 columns in the wide build).

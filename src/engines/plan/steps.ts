@@ -1,9 +1,11 @@
 /**
- * A forward or backward pass is a list of steps, each of which calls one kernel (a compiled SIMD routine). This file writes the steps as
- * kernels/assembly/program.ts reads them: as records of 32-bit words in the kernels' memory. The order of STEP_KINDS and STEP_FIELDS must
+ * A forward or backward pass is a list of steps. On the CPU, each step calls one kernel (a compiled SIMD routine), and for a GPU the same
+ * list is translated to shaders. ../wasm/kernels/assembly/program.ts describes the fields. The order of STEP_KINDS and STEP_FIELDS must
  * match the constants and fields in that file.
  */
-const STEP_KINDS = [
+import type { ConvLayer } from '../layout/layers.ts'
+
+export const STEP_KINDS = [
   'dense',
   'conv',
   'norm',
@@ -41,7 +43,7 @@ const STEP_KINDS = [
   'clear',
 ] as const
 
-const STEP_FIELDS = [
+export const STEP_FIELDS = [
   'kind',
   'source',
   'sourceStride',
@@ -73,10 +75,8 @@ const STEP_FIELDS = [
   'slopes',
 ] as const
 
-export const STEP_WORDS = STEP_FIELDS.length
-
-/** One call of a kernel, with its arguments. Fields that are left out are 0. */
-export type Step = { readonly kind: (typeof STEP_KINDS)[number] } & {
+/** One call of a kernel, with its arguments. Fields that are left out are 0. A convolution's steps also name their `layer`. */
+export type Step = { readonly kind: (typeof STEP_KINDS)[number]; readonly layer?: ConvLayer } & {
   readonly [field in Exclude<(typeof STEP_FIELDS)[number], 'kind'>]?: number
 }
 
@@ -90,17 +90,8 @@ export interface Program {
 
 /**
  * The codes for what a matrix product applies to its result as it stores it: nothing, ReLU, or the derivative of tanh or ReLU. They must
- * match kernels/assembly/epilogue.ts.
+ * match ../wasm/kernels/assembly/epilogue.ts.
  */
 export const EPILOGUES = { none: 0, relu: 1, tanhSlope: 2, reluSlope: 3 } as const
-/** The codes of the activation functions. They must match kernels/assembly/activations.ts. */
+/** The codes of the activation functions. They must match ../wasm/kernels/assembly/activations.ts. */
 export const ACTIVATIONS = { linear: 0, relu: 1, tanh: 2, silu: 3 } as const
-
-/** Writes `steps` into `words` one after the other. */
-export function writeSteps(steps: readonly Step[], words: Uint32Array): void {
-  steps.forEach((step, index) => {
-    STEP_FIELDS.forEach((field, place) => {
-      words[index * STEP_WORDS + place] = field === 'kind' ? STEP_KINDS.indexOf(step.kind) : (step[field] ?? 0)
-    })
-  })
-}

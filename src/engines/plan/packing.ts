@@ -1,6 +1,6 @@
 /**
- * How the wasm engine lays out an arena: the array that holds one value (parameter, gradient or moment) per parameter of a network.
- * canonical.ts converts between this layout and the canonical order, the unpadded order that all engines share.
+ * How wasm and webgpu lay out an arena: the array that holds one value (parameter, gradient or moment) per parameter of a network.
+ * ../wasm/canonical.ts converts between this layout and the canonical order, the unpadded order that all engines share.
  *
  * A kernel (weight matrix) [rows, columns] is packed in panels of eight columns, [columns / 8][panelRows][8]. Where a layer's input has
  * padding (channels of a convolution, units that are no multiple of 8), the kernel has rows of zeros. Output layers that have the same

@@ -1,5 +1,5 @@
 /**
- * Allocates a network's matrices in the kernels' memory: layer outputs, their gradients, and small tables. Activations are kept for the
+ * Allocates a network's matrices in an engine's memory: layer outputs, their gradients, and small tables. Activations are kept for the
  * whole batch, because the backward pass needs them. Their gradients are kept for only one chunk of rows.
  */
 
@@ -8,7 +8,7 @@ import type { ConvLayer } from '../layout/layers.ts'
 import { type Packing, roundUp } from './packing.ts'
 import type { Step } from './steps.ts'
 
-/** Must equal COPY_BYTES in kernels/assembly/sparse.ts. */
+/** Must equal COPY_BYTES in ../wasm/kernels/assembly/sparse.ts. */
 const SPARSE_COPY_BYTES = 16_384
 
 /**
@@ -26,9 +26,11 @@ export type Allocate = (bytes: number) => number
 /** The inputs for planning a network. */
 export interface PlanOptions {
   readonly maxBatch: number
-  /** Allocates zeroed bytes in `memory`. */
   readonly allocate: Allocate
-  readonly memory: WebAssembly.Memory
+  /** Writes a table that the CPU's kernels read. Other engines leave it out. */
+  readonly fill?: (address: number, words: Uint32Array) => void
+  /** Set if all rows of a batch pass through the steps together, as on a GPU, instead of in chunks that fit a CPU's cache. */
+  readonly isWhole?: true
   /** The arena layout, to which this network's parameters are appended. */
   readonly packing: Packing
 }
@@ -70,15 +72,15 @@ export interface Value {
 }
 
 export class Matrices {
-  readonly #memory: WebAssembly.Memory
+  readonly #fill: PlanOptions['fill']
   readonly #allocate: Allocate
   readonly #maxBatch: number
   readonly #chunk: number
   /** The allocations of which each thread needs its own copy: chunk gradients and scratch space. */
   readonly #ofThread: { readonly address: number; readonly bytes: number }[] = []
 
-  constructor(memory: WebAssembly.Memory, allocate: Allocate, maxBatch: number, chunk: number) {
-    this.#memory = memory
+  constructor({ fill, allocate, maxBatch }: PlanOptions, chunk: number) {
+    this.#fill = fill
     this.#allocate = allocate
     this.#maxBatch = maxBatch
     this.#chunk = chunk
@@ -160,11 +162,11 @@ export class Matrices {
   placeOffsets({ input: [, width], output: [height, across], stride }: ConvLayer, channels: number): number {
     const places = height * across
     const address = this.#allocate(roundUp(places, 4) * 4)
-    const offsets = new Uint32Array(this.#memory.buffer, address, roundUp(places, 4))
-    offsets.forEach((_, index) => {
+    const offsets = Uint32Array.from({ length: roundUp(places, 4) }, (_, index) => {
       const place = Math.min(index, places - 1)
-      offsets[index] = (Math.floor(place / across) * stride * width + (place % across) * stride) * channels * 4
+      return (Math.floor(place / across) * stride * width + (place % across) * stride) * channels * 4
     })
+    this.#fill?.(address, offsets)
     return address
   }
 

@@ -1,5 +1,5 @@
 /**
- * Compiles a network's layout into the steps of its forward and backward pass. A step is one call of a compiled SIMD routine, and a
+ * Compiles a network's layout into the steps of its forward and backward pass. The CPU and the GPU both follow those steps. A
  * "product" is a matrix multiplication. A product's "epilogue" applies an activation, or its derivative, as the result is stored.
  */
 
@@ -73,13 +73,14 @@ export class Planner {
   #rawConcatenation: Value | null = null
   #features: HeadBuffers | null = null
 
-  constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
+  constructor(layout: NetworkLayout, options: PlanOptions) {
+    const { maxBatch, packing, isWhole } = options
     this.#layout = layout
     this.#packing = packing
     const all = [...layout.parts, { layers: layout.torso }, ...layout.heads].flatMap(({ layers }) => layers)
     const usual = Math.min(maxBatch, CHUNK, chunkFor(layout.parts.flatMap(({ table }) => table ?? [])))
-    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : usual
-    this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
+    this.#chunk = isWhole || all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : usual
+    this.#matrices = new Matrices(options, this.#chunk)
     this.#tables = new TablePlanner({
       ...{ matrices: this.#matrices, packing, forward: this.#forward, reverse: this.#reverse },
       product: ({ kernel, bias, units }, input, output) => {
@@ -337,7 +338,7 @@ export class Planner {
     const geometry = {
       ...{ weights: packed.offset * 4, bias: this.#packing.flat([layer.bias]) * 4, columns: packed.columns, places },
       ...{ offsets: this.#matrices.placeOffsets(layer, input.paddedRun), kernel: layer.size[0] },
-      ...{ segment: layer.size[1] * input.paddedRun, imageRow: width * input.paddedRun * 4 },
+      ...{ segment: layer.size[1] * input.paddedRun, imageRow: width * input.paddedRun * 4, layer },
     }
     const from = read(input)
     this.#forward.push({ kind: 'conv', ...from, ...this.#target(output), ...geometry })
