@@ -49,7 +49,7 @@ const LOCATOR = 'util/own-files.ts'
 
 const THREAD_ENTRIES = 'platform/node/entries'
 /** The entries of threads that lie elsewhere. */
-const BY_URL = ['engines/wasm/kernels/helper', 'library/thread/entry']
+const BY_URL = ['engines/wasm/kernels/helper', 'engines/webgpu/device-thread', 'library/thread/entry']
 
 /** One module by itself: a launcher sends it to hosts that have no file of the package yet. */
 const AGENT = 'launch/host/agent'

@@ -80,7 +80,7 @@ const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
     'robust',
     'share-experience',
   ],
-  'This machine': ['cores', 'actors', 'threads', 'nice', 'max-memory', 'engine', 'backend', 'deterministic'],
+  'This machine': ['cores', 'actors', 'threads', 'nice', 'max-memory', 'device', 'engine', 'backend', 'deterministic'],
 }
 const OTHER_SECTION = 'Output'
 

@@ -37,6 +37,16 @@ export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
     backends: false,
     addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
   },
+  // A network with a GRU or a table stays on the CPU within this engine, so that a GPU changes no default.
+  webgpu: {
+    recurrent: true,
+    critics: true,
+    tables: true,
+    customModels: false,
+    threads: true,
+    backends: false,
+    addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
+  },
   tfjs: {
     recurrent: false,
     critics: false,
@@ -54,6 +64,14 @@ export const ENGINE_NAMES = Object.keys(ENGINES) as readonly EngineName[]
 export const BACKEND_NAMES: readonly BackendName[] = ['tensorflow', 'wasm', 'cpu']
 
 export const DEFAULT_ENGINE: EngineName = 'wasm'
+
+/** The engine that a learner trains on if it has a GPU. */
+export const GPU_ENGINE: EngineName = 'webgpu'
+
+/** The engine for whatever a learner on the engine `name` leaves to the CPU, such as evaluations. */
+export function cpuEngine(name: EngineName): EngineName {
+  return name === GPU_ENGINE ? DEFAULT_ENGINE : name
+}
 
 /** The largest number of threads that an engine with the `threads` feature can use on a batch of `rows` rows. */
 export function usefulThreads(rows: number): number {

@@ -335,7 +335,7 @@ export class LaunchedHost {
     return {
       ...task.flags(this.#python, before === 0),
       'peer-name': this.#peers[number]!.name,
-      ...(!task.script && { cores, 'local-peers': training }),
+      ...(!task.script && { cores, 'local-peers': training, 'local-rank': before + number }),
     }
   }
 

@@ -109,6 +109,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     'index-group': indexGroupOf({ ...settings, dataDir: folder }),
     // Each host resolves `auto` for itself.
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
+    engine: settings.chosen.includes('engine') ? settings.engine : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(included.length === 0 ? {} : { include: included.map((name) => fromCwd(resolve(listing!.folder, name))) }),

@@ -50,6 +50,7 @@ export class LearnerCore {
   readonly member: GroupMember | null
   readonly parts: LearnerParts
   readonly #algorithm: Algorithm
+  readonly #engine: Engine
   readonly #normalisers: readonly RunningMoments[]
   readonly #position: RunPosition
   readonly #sizer: Sizer
@@ -74,6 +75,7 @@ export class LearnerCore {
   ) {
     const { network, parameters, target } = algorithm
     this.#algorithm = algorithm
+    this.#engine = engine
     this.#normalisers = normalisers
     this.#faults = faults
     this.#position = new RunPosition(settings, this)
@@ -198,7 +200,7 @@ export class LearnerCore {
     if (replaced.restarts > 0) statistics['environment/restarts'] = replaced.restarts
     if (absurd.count > 0) statistics['environment/absurd_values'] = absurd.count
     const iteration = this.#sizer.run.rule && this.#algorithm.group?.describe?.(this.#sizer.inGroup(1))
-    const { goalWarning } = this.#algorithm
+    const [{ goalWarning }, { deviceFailure }] = [this.#algorithm, this.#engine]
     return {
       // If the next rollout is collected during the update, `within` includes its steps, which do not count yet.
       steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
@@ -221,6 +223,7 @@ export class LearnerCore {
       ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
       cpuMs,
       ...(goalWarning && { goalWarning }),
+      ...(deviceFailure && { deviceFailure }),
       ...(this.population && { search: this.population.progress() }),
     }
   }
@@ -370,6 +373,7 @@ export class LearnerCore {
     this.population?.dispose()
     this.selfPlay?.dispose()
     this.#algorithm.dispose()
+    this.#engine.dispose?.()
   }
 }
 

@@ -1,4 +1,5 @@
 /** Assembles a learner from its settings. The learner's behaviour is in learner-core.ts. */
+import { GPU_ENGINE } from '../engines/capabilities.ts'
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { takesTurns } from '../envs/registry.ts'
@@ -39,8 +40,9 @@ export async function createLearner(
 ): Promise<LearnerCore> {
   const sizer = sizerOf(ofPeer)
   const { settings, firstEnvironment } = shardSettings(ofPeer, sizer.layout, link?.rank ?? 0)
-  const { deterministic, backend } = settings
-  const used = engine ?? (await createEngine(settings.engine, { deterministic, backend, threads: settings.threads }))
+  const { deterministic, backend, gpu } = settings
+  const used =
+    engine ?? (await createEngine(gpu ? GPU_ENGINE : settings.engine, { deterministic, backend, threads: settings.threads, gpu }))
   const faults = new Faults(before)
   const { tell, warn } = faults
   const outage = outageOf(settings, watch?.waiting)

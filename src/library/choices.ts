@@ -84,8 +84,10 @@ export interface PeerFlags {
   readonly http?: string | number | false
   /** No dashboard. */
   readonly noHttp?: boolean
-  /** Compute engine: wasm, tfjs (wasm). */
-  readonly engine?: 'wasm' | 'tfjs'
+  /** Auto (a GPU if faster), cpu, gpu, cuda:N, mps (auto). */
+  readonly device?: string
+  /** Compute engine: wasm, webgpu, tfjs (by the device). */
+  readonly engine?: 'wasm' | 'webgpu' | 'tfjs'
   /** The backend of the tfjs engine; `tensorflow` is the native one (auto). */
   readonly backend?: 'auto' | 'tensorflow' | 'wasm' | 'cpu'
   /** A custom tf.LayersModel: ./my-model.ts (tfjs). */

@@ -6,7 +6,7 @@
 import type { ReplayedDemonstrations } from './demonstrations.ts'
 import type { InstanceUse, Sharing } from './files.ts'
 import type { Goals } from './goals.ts'
-import type { Chosen, MachineUse } from './machine.ts'
+import type { Chosen, GpuUse, GpuWish, MachineUse } from './machine.ts'
 import type { NetworkSpec } from './model.ts'
 import type { MomentsPolicy } from './replica.ts'
 import type { SearchSettings } from './search.ts'
@@ -37,7 +37,7 @@ export interface OwnModule {
 }
 
 /** The engine that computes the networks. engines/capabilities.ts lists what each engine supports. */
-export type EngineName = 'wasm' | 'tfjs'
+export type EngineName = 'wasm' | 'webgpu' | 'tfjs'
 
 /** The TensorFlow.js backend. `tensorflow` is the native one. */
 export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
@@ -71,7 +71,12 @@ export interface LearnerSettings {
   readonly weightsSeed: number
   /** Seed of this peer's environments and action sampling: different for each peer. */
   readonly actorSeed: number
+  /** The engine on the CPU. */
   readonly engine: EngineName
+  /** Absent if the peer must not use a GPU. */
+  readonly gpuWish?: GpuWish | undefined
+  /** Set by the plan if the learner trains on a GPU, with the engine `webgpu` in place of `engine`. */
+  readonly gpu?: GpuUse | undefined
   /** If absent, the first backend that works on this machine is used. */
   readonly backend?: BackendName
   readonly deterministic: boolean

@@ -88,6 +88,8 @@ export interface Progress extends TrainingInfo {
   /** With shared replay, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
   readonly collecting?: number
   readonly goalWarning?: GoalWarning | undefined
+  /** Why the learner has given up its GPU, as a clause. */
+  readonly deviceFailure?: string
   /** Absent unless the run is a hyperparameter search. */
   readonly search?: SearchProgress
   /** Absent if a custom training loop does the learning. */

@@ -43,7 +43,17 @@ export type MachineReason =
   | 'one_vector'
 
 /** The settings that the user gave explicitly, and that the machine plan must not change. */
-export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
+export type Chosen = 'engine' | 'actors' | 'threads' | 'environments' | 'rolloutLength'
+
+/** What the user's settings say about GPUs, if they do not rule them out. */
+export interface GpuWish {
+  /** `faster`: use a GPU where that pays. `hardware`: always use one. `any`: use one, or else a software adapter. */
+  readonly demand: 'faster' | 'hardware' | 'any'
+  /** The GPU that the user named. */
+  readonly index?: number
+  /** This peer's place among those of its machine, from 0. */
+  readonly turn: number
+}
 
 /** Which GPU a learner uses, and for what. */
 export interface GpuUse {
@@ -94,6 +104,10 @@ export interface MachinePlan {
 }
 
 export interface MachineUse extends MachinePlan {
+  /** Absent if the learner trains on the CPU. */
+  readonly gpu?: GpuUse
+  /** Where updates run and why, as a clause. Absent if no GPU came into question. */
+  readonly gpuText?: string
   /** The plan in a sentence, without its full stop. */
   readonly summary: string
 }

@@ -3,7 +3,7 @@
  * keyword and default. A local flag also gets its field in `PeerSettings` and `--dry-run`. After a change, `node scripts/flags.ts` updates
  * the library's types and docs/flags.md. This file is data only, because `--help` and the browser tab load it.
  */
-import { BACKEND_NAMES, DEFAULT_ENGINE, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
+import { BACKEND_NAMES, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
 import { MAX_ACTORS } from '../learn/limits.ts'
 import { flag } from '../util/advice.ts'
 import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_NICENESS, MAX_PERIOD_UPDATES, MAX_SEED, MAX_WAIT_FOR_PEERS } from './limits.ts'
@@ -131,12 +131,14 @@ export const LOCAL_FLAGS = {
   nice: { value: '<n>', type: { min: 0, max: MAX_NICENESS }, help: 'lower the CPU priority (niceness 0 to 19)', inherited: true },
   http: { value: '<addr:port>', type: 'http', help: 'where the dashboard listens', otherwise: '127.0.0.1, a free port' },
   'no-http': { type: 'switch', help: 'no dashboard', combined: true },
+  device: { value: '<name>', type: 'device', help: 'auto (a GPU if faster), cpu, gpu, cuda:N, mps', default: 'auto', inherited: true },
   engine: {
     value: '<name>',
     type: { noun: 'engine', words: ENGINE_NAMES },
-    help: 'compute engine: wasm, tfjs',
-    default: DEFAULT_ENGINE,
-    inherited: true,
+    help: 'compute engine: wasm, webgpu, tfjs',
+    otherwise: 'by the device',
+    inherited: 'adapted',
+    combined: true,
   },
   backend: {
     value: '<name>',
@@ -240,6 +242,13 @@ export const LOCAL_FLAGS = {
     combined: true,
   },
   'local-peers': { value: '<n>', type: 'count', help: "the launcher's count of the peers on this machine", hidden: true, combined: true },
+  'local-rank': {
+    value: '<n>',
+    type: { min: 0, max: MAX_EXPECTED_PEERS },
+    help: "this peer's place among those on this machine",
+    hidden: true,
+    combined: true,
+  },
   'index-group': { value: '<id>', type: 'launch', help: 'the id of the launch, whose peers share {index}', hidden: true, combined: true },
   'run-options': { value: '<json>', type: 'json', help: "the environment's options, for a host's check", hidden: true, combined: true },
   'run-single': { value: '<json>', type: 'json', help: "a run's single instance, for a host's check", hidden: true, combined: true },

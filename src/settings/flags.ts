@@ -2,6 +2,7 @@
  * Reads the values of the flags in flag-table.ts, which come as text from the command line or as YAML parses them. Each message completes a
  * sentence that begins with the name of the flag or field.
  */
+
 import * as z from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
@@ -14,6 +15,7 @@ import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
 import { readSet } from './assignments.ts'
 import { type Flag, LOCAL_FLAGS, RUN_FLAGS } from './flag-table.ts'
+import { DEVICE } from './machines/gpu.ts'
 import { readHosts } from './machines/hosts.ts'
 import {
   addresses,
@@ -78,6 +80,7 @@ const READERS = {
   count: (value) => wholeNumber(value, 1, Number.MAX_SAFE_INTEGER),
   size: readMemory,
   name: readName,
+  device: text('auto, cpu, gpu, cuda, cuda:N or mps', (value) => DEVICE.test(value)),
   file: text('a file'),
   folder: text('a folder'),
   module: text('the file of a module'),

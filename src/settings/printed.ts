@@ -86,7 +86,7 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
     ...(actors !== undefined && actors === derived.actors ? { actors: 'auto' } : {}),
     ...(threads !== undefined && threads === derived.threads ? { threads: 'auto' } : {}),
     ...(String(listen) === String(defaultListen(mdns === true || hasRemote(listOf(settings.hosts) as Host[]))) ? { listen: null } : {}),
-    ...(engine === defaultEngine(isMap(networkModule)) ? { engine: null } : {}),
+    ...(engine === defaultEngine(isMap(networkModule)) && !listOf(settings.chosen).includes('engine') ? { engine: null } : {}),
     ...(namesPython ? { allowPython: null } : {}),
   }
 }

@@ -8,7 +8,7 @@
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
-import type { BackendName, OwnModule } from '../ports/learner-settings.ts'
+import type { BackendName, EngineName, OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -30,8 +30,9 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
+import { gpuConflict } from './machines/gpu.ts'
 import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, refuseWithHosts, VARIABLES_NEED_HOSTS } from './machines/hosts.ts'
-import { plannedPeersOf, shareOfMachine } from './machines/ranks.ts'
+import { localRankOf, plannedPeersOf, shareOfMachine } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { untilTimesteps } from './sb3/entry.ts'
@@ -68,6 +69,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   /** Where the peers of a scheduler's job meet. */
   readonly rendezvous?: Rendezvous
   readonly peerName?: string
+  /** Unless `chosen` lists it, the plan may replace the default engine by the one for GPUs. */
+  readonly engine: EngineName
   /** The TensorFlow.js backend. If absent, the first that works on this machine is used. */
   readonly backend?: BackendName
   readonly hosts?: readonly Host[]
@@ -75,6 +78,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly plannedPeers?: number
   /** The number of peers that `--hosts` or a scheduler starts on this machine, if there are several. */
   readonly localPeers?: number
+  /** This peer's place among those `localPeers`, from 0. */
+  readonly localRank?: number
   /** The id that the peers of one launcher share, to keep their numbers of `{index}` apart. */
   readonly indexGroup?: string
   /** The requirements file that hosts install. */
@@ -211,7 +216,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (actors === 'not deterministic')
     faults.add('usage', `${flag('deterministic', true)} needs ${flag('actors', 0)}: threads differ in their order each time.`)
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
-  const { backend = 'auto' } = given
+  const { backend = 'auto', device = 'auto', deterministic = false } = given
+  const conflict = gpuConflict({ device, engine, deterministic }, given.engine === undefined && given.network === undefined)
+  if (conflict !== null && sources.program == null) faults.add('usage', conflict)
   if (backend !== 'auto' && !ENGINES[engine].backends && sources.program == null)
     faults.add(
       'usage',
@@ -275,7 +282,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     ...(rendezvous === null ? {} : { rendezvous }),
     ...(hosts === undefined ? {} : { hosts }),
     ...(plannedPeers === null ? {} : { plannedPeers }),
-    ...(localPeers > 1 && { localPeers }),
+    ...(localPeers > 1 && { localPeers, localRank: localRankOf(given, sources.variables ?? {}) }),
     ...(given['index-group'] !== undefined && { indexGroup: given['index-group'] }),
     ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
     ...(given['env-vars'] === undefined ? {} : { envVars: given['env-vars'] }),
@@ -284,7 +291,11 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     engine,
     ...(backend !== 'auto' && { backend }),
     cores,
-    chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
+    chosen: [
+      ...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'),
+      ...sizes,
+      ...(given.engine ? (['engine'] as const) : []),
+    ],
     threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
     actors: actors === 'not deterministic' ? 0 : actors,
     // Naming a Python environment implies `--allow-python`.
@@ -341,6 +352,7 @@ const BUILT_IN_LEARNER_FLAGS: Readonly<Record<string, string>> = {
   until: 'end your loop there',
   network: 'the model is made there',
   engine: 'what computes is chosen there',
+  device: 'move your model to its device there',
   backend: 'what computes is chosen there',
   threads: 'what computes is chosen there',
   actors: 'environments are stepped there',
@@ -355,6 +367,7 @@ function refuseBuiltInLearnerFlags(given: GivenSettings, assigned: Assigned, fau
   const chosen: Readonly<Record<string, unknown>> = {
     ...given,
     backend: given.backend !== 'auto' && given.backend,
+    device: given.device !== 'auto' && given.device,
     until: given.until?.kind === 'minutes' ? undefined : given.until,
   }
   const named = Object.entries(BUILT_IN_LEARNER_FLAGS).filter(([name]) => (chosen[name] ?? false) !== false)

@@ -155,8 +155,8 @@ class Ends(InHome):
         self.assertEqual(policy.facts["steps"], 96)
 
     def test_a_wrong_call_says_what_to_write(self):
-        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"device".*CPU'):
-            train("CartPole-v1", 100, learning_rat=1, device="cuda")
+        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"progress_bar".*hides'):
+            train("CartPole-v1", 100, learning_rat=1, progress_bar=True)
         with self.assertRaisesRegex(ValueError, "no equivalent in ppo.*squash_output.*activation_fn"):
             train("CartPole-v1", config={"policy": "MlpPolicy", "n_timesteps": 1e3, "squash_output": True}, policy_kwargs={"activation_fn": object})
         with self.assertRaisesRegex(ValueError, "Did you mean: `HalfCheetah`"):

@@ -79,6 +79,9 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/browser/two-tabs',
     // Native TensorFlow
     'e2e/cli/tensorflow',
+    // The GPU engine, on a software adapter
+    'e2e/gpu',
+    'engines/webgpu',
     // The installed package, and what the releases stored
     'release/tarball',
     'release/stored',

@@ -1,7 +1,7 @@
 /** `node updates.ts ENGINE WORK` times one update of a network, as updates.py does for PyTorch. WORK is an UpdateWork as JSON. */
 import { createEngine } from '../../../src/engines/create.ts'
-import type { Engine, EngineNetwork } from '../../../src/engines/engine.ts'
-import { FloatRows, type ObservationRows, StoredRows } from '../../../src/learn/collect/observation-rows.ts'
+import type { Engine } from '../../../src/engines/engine.ts'
+import { FloatRows, type ObservationRows, observationsOf, StoredRows } from '../../../src/learn/collect/observation-rows.ts'
 import { initialParameters } from '../../../src/learn/networks/initialise.ts'
 import type { EngineName } from '../../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../src/ports/model.ts'
@@ -26,11 +26,6 @@ const MAX_GRADIENT_NORM = 0.5
 const LEAST_UPDATES = 3
 
 const random = seededRandom('updates')
-
-function observationsOf(network: EngineNetwork, seen: ObservationRows, rows: Uint32Array): Float32Array {
-  for (const [to, row] of rows.entries()) seen.read(row, network.inputs, to)
-  return network.inputs
-}
 
 function specOf({ input, convolutions, layers, outputs }: UpdateWork): NetworkSpec {
   return {
@@ -65,7 +60,7 @@ function rolloutOf(shape: readonly number[], count: number): ObservationRows {
 function millisecondsOf(engine: Engine, work: UpdateWork): number {
   const { batch, minibatches, seconds } = work
   const spec = specOf(work)
-  const network: EngineNetwork & { queueStep?: EngineNetwork['step'] } = engine.build(spec, batch)
+  const network = engine.build(spec, batch)
   const [parameters, gradient] = [network.allocate(), network.allocate()]
   network.write(parameters, initialParameters(spec, 0))
   const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-8 })
@@ -106,7 +101,7 @@ function millisecondsOf(engine: Engine, work: UpdateWork): number {
 
 if (import.meta.main) {
   const [name, work] = process.argv.slice(2)
-  const engine: Engine & { readonly device?: string } = await createEngine(name as EngineName, { deterministic: false })
+  const engine = await createEngine(name as EngineName, { deterministic: false })
   const milliseconds = millisecondsOf(engine, JSON.parse(work!))
   const message = `Grapevine's ${engine.name} on ${engine.device ?? `one core, with the kernels ${engine.kernels}`}.`
   console.log(JSON.stringify({ event: 'timed', milliseconds, message }))

@@ -127,6 +127,17 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 
+/** Warns once if the learner gives up its GPU. The returned function stops the watch. */
+export function watchGpu({ learner }: { readonly learner: Learner }, emit: (event: PeerEvent) => void): () => void {
+  let isTold = false
+  return learner.onProgress(({ deviceFailure }) => {
+    if (deviceFailure === undefined || isTold) return
+    isTold = true
+    const message = `This peer has given up its GPU: ${deviceFailure}. It goes on with the CPU, from its last copy of the weights. Stop and resume the run to plan again, for the GPU or for all cores.`
+    emit({ event: 'warning', code: 'gpu_lost', message })
+  })
+}
+
 /** Warns if another backend or the deterministic kernels replace the fast kernels. Results are still correct, but updates are slower. */
 export function warnOfEngine({ learner }: { readonly learner: Learner }, deterministic: boolean, emit: (event: PeerEvent) => void): void {
   const { engine, engineFallback } = learner.describe()

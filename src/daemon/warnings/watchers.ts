@@ -7,7 +7,7 @@ import { watchCompany } from './company.ts'
 import { warnOfEnvironment } from './environment.ts'
 import { watchEnvironmentHints } from './environment-hints.ts'
 import { watchGuest } from './guest-note.ts'
-import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner.ts'
+import { warnOfEngine, warnOfReplay, watchActors, watchGpu, watchReturns } from './learner.ts'
 import { watchLearning } from './not-learning.ts'
 import { watchOutages } from './outage.ts'
 import { watchSize } from './outgrown.ts'
@@ -16,6 +16,7 @@ import { watchLine } from './slow-link.ts'
 /** Starts the warnings about the learner. Call this as soon as the learner exists. */
 export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<Running, 'settings' | 'closers' | 'emit' | 'warn'>): void {
   closers.push(watchActors(run, settings.actors, emit))
+  closers.push(watchGpu(run, emit))
   closers.push(watchOutages(run, systemClock, warn))
   warnOfEngine(run, settings.deterministic, emit)
   warnOfReplay(run, emit)

@@ -4,7 +4,17 @@
  */
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { allocateShared } from '../../util/memory.ts'
-import type { Arena, Critics, Encoder, EngineNetwork, NetworkOutput, OptimiserSpec, OptimiserState, RateRange, StoredObservations } from '../engine.ts'
+import type {
+  Arena,
+  Critics,
+  Encoder,
+  EngineNetwork,
+  NetworkOutput,
+  OptimiserSpec,
+  OptimiserState,
+  RateRange,
+  StoredObservations,
+} from '../engine.ts'
 import { momentKinds } from '../optimisers.ts'
 import type { KernelNetwork } from '../wasm/network.ts'
 import { writeCoefficients } from '../wasm/optimisers.ts'

@@ -231,7 +231,8 @@ export class DevicePasses implements LayoutPasses {
   #narrowed(observations: Float32Array, batch: number): Float32Array {
     if (this.#window === null) return observations
     const [first, width, stride] = [this.#observations.first / 4, this.#observations.stride / 4, observations.length / batch]
-    for (let row = 0, from = first; row < batch; row++, from += stride) copy(observations.subarray(from, from + width), this.#window, row * width)
+    for (let row = 0, from = first; row < batch; row++, from += stride)
+      copy(observations.subarray(from, from + width), this.#window, row * width)
     return this.#window.subarray(0, batch * width)
   }
 

@@ -100,6 +100,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   load(): Promise<new (context: AlgorithmContext) => Algorithm>
   /** Loads the loop that each actor thread runs (`--actors`). If absent, environments are stepped in the learner's thread. */
   loadActor?(): Promise<ActorLoop>
+  /** Set if the actor threads also make the updates, which therefore stay on the CPU. */
+  readonly updatesInActors?: true
 }
 
 /** The algorithm's counterpart in Stable-Baselines3. Its defaults are the base to which an rl-zoo3 entry is applied. */

@@ -52,12 +52,22 @@ export interface NetworkCost {
   readonly forwardMs: number
 }
 
+/** The measured times of a network on a GPU: of an update of `minibatch` samples, of a pass on one row, and of each further row. */
+export interface GpuCosts {
+  readonly updateMs: number
+  readonly minibatch: number
+  readonly actingMs: number
+  readonly rowMs: number
+}
+
 /** What the time and memory of a run depend on, apart from its arrangement. */
 export interface Costs {
   readonly cores: number
   readonly run: RunSizes
   readonly step: StepCost
   readonly network: NetworkCost
+  /** Absent if the learner has no GPU. */
+  readonly gpu?: GpuCosts
   /** An on-policy algorithm's passes over each rollout, or the updates for each step from a replay buffer. */
   readonly updates: { readonly epochs: number } | { readonly perStep: number }
   /** Whether the workers are Python processes. For a JavaScript environment with one worker, the shard's own thread is that worker. */
@@ -110,9 +120,20 @@ export function threadsOf(costs: Costs, arrangement: Arrangement, { minibatch }:
   return Math.max(1, Math.min(Math.floor(most / shards), usefulThreads(minibatch / shards)))
 }
 
+/** The milliseconds of one update, without its all-reduce, and how many times as fast shards and threads make it than one core would. */
+export function updateOnCpu(costs: Costs, arrangement: Arrangement, sizes: IterationSizes): { ms: number; speedUp: number } {
+  const speedUp = sizes.shards / threadedShare(costs, arrangement, sizes)
+  return { ms: (sizes.minibatch * UPDATE_PASSES * costs.network.forwardMs) / speedUp, speedUp }
+}
+
+/** The share of one thread's time that an update takes with the engine's compute threads. */
+function threadedShare(costs: Costs, arrangement: Arrangement, sizes: IterationSizes): number {
+  return 1 - THREADED_SHARE + THREADED_SHARE / threadsOf(costs, arrangement, sizes)
+}
+
 /** The wall time of collecting and of updating, in milliseconds for each sample of the whole peer. */
 export function timesOf(costs: Costs, arrangement: Arrangement, sizes: IterationSizes): { collectMs: number; updateMs: number } {
-  const { cores, run, step, network, updates, inPython } = costs
+  const { cores, run, step, network, updates, inPython, gpu } = costs
   const { workersEach } = arrangement
   const { shards, rollout, minibatch, minibatches, sequence } = sizes
   const once = ({ fixed, parameter }: typeof ACTING_MS): number => fixed + parameter * network.parameters
@@ -120,16 +141,19 @@ export function timesOf(costs: Costs, arrangement: Arrangement, sizes: Iteration
   const samples = rollout * run.agents
 
   const exchangeMs = inPython || workersEach > 1 ? EXCHANGE_MS : 0
-  const threadMs = workersEach * (once(ACTING_MS) + exchangeMs) + each * run.agents * (network.forwardMs + SAMPLE_MS)
+  const actingMs = (passMs: number, rowMs: number): number => workersEach * (passMs + exchangeMs) + each * run.agents * (rowMs + SAMPLE_MS)
+  const onGpuMs = gpu ? actingMs(ACTING_MS.fixed + gpu.actingMs, gpu.rowMs + network.inputs * FORWARD_MS.value) : Number.POSITIVE_INFINITY
+  const threadMs = Math.min(actingMs(once(ACTING_MS), network.forwardMs), onGpuMs)
   const workerMs = stepsMs(step, Math.ceil(each / workersEach)) + threadMs / workersEach
   const machineMs = (shards * (threadMs + each * step.cpuMs)) / cores
   const collectMs = Math.max(threadMs, workerMs, machineMs) / environmentsOf(arrangement, shards) / run.agents
 
   const count = 'epochs' in updates ? updates.epochs * minibatches : updates.perStep * samples
   const rows = 'epochs' in updates ? sequence * Math.ceil((each * run.agents * sizes.fragment) / sequence / minibatches) : minibatch
-  const threaded = 1 - THREADED_SHARE + THREADED_SHARE / threadsOf(costs, arrangement, sizes)
+  const threaded = threadedShare(costs, arrangement, sizes)
   const reducingMs = shards > 1 ? (count + ITERATION_ALL_REDUCES) * (once(ALL_REDUCE_MS) + shards * SLOT_MS) : 0
-  const updatesMs = count * (rows * UPDATE_PASSES * network.forwardMs * threaded + once(OPTIMISER_MS))
+  const onCpuMs = rows * UPDATE_PASSES * network.forwardMs * threaded + once(OPTIMISER_MS)
+  const updatesMs = count * (gpu ? gpu.updateMs * Math.max(1, rows / gpu.minibatch) : onCpuMs)
   const waiting = shards > 1 ? 1 + WAITING.shards : 1
   return {
     collectMs: (waiting + (workersEach > 1 ? WAITING.workers : 0)) * collectMs,

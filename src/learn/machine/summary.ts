@@ -15,13 +15,15 @@ export interface Circumstances {
   readonly actors: number
   /** Why the run has at most one shard, as a phrase that continues "limited by". Null if it can have more. */
   readonly whyOneShard: string | null
+  /** Where updates run and why, as a clause. Absent if no GPU came into question. */
+  readonly gpuText?: string
   /** Whether the settings fix the number of environments, so that the plan cannot change it. */
   readonly keepsEnvironments: boolean
 }
 
 export function summaryOf(plan: MachinePlan, settings: LearnerSettings, circumstances: Circumstances): string {
   const { cores, usedCores, shards, workers, environments, threads, step } = plan
-  const { vectors, actors } = circumstances
+  const { vectors, actors, gpuText } = circumstances
   const own = actors > 0 ? several(actors, 'actor thread') : shards > 1 ? null : "the learner's thread"
   const stepping = sourceOf(settings.environment.id).inPython
     ? several(vectors * workers, 'Python process', 'es')
@@ -33,7 +35,7 @@ export function summaryOf(plan: MachinePlan, settings: LearnerSettings, circumst
   const kernels = threads > 1 ? `, updates in ${shards * threads} threads` : ''
   const used = `${usedCores} of ${several(cores, 'core')}${settings.algorithm.horizonOpen ? growthText(plan, circumstances.run) : ''}`
   const limit = limitText(plan, settings, circumstances)
-  return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}, on ${used}; the speed is limited by ${limit}`
+  return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}, on ${used}; ${gpuText ? `${gpuText}; ` : ''}the speed is limited by ${limit}`
 }
 
 /** For a run without a budget, a phrase that says by which step all shards are in use. Empty if all are used from the start. */

@@ -21,7 +21,7 @@ const MAX_SETTING_LABEL = 28
 
 /** Matches the settings that may differ between seeds of one setting: where the runs ran, when they ended, and what they saved. */
 const INCIDENTAL =
-  /^(seed|hosts|rendezvous|cores|localPeers|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
+  /^(seed|hosts|rendezvous|cores|localPeers|localRank|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
 
 /** Matches the names that `compare` gives to data folders. Unlike a name that the user chose, they do not say what was varied. */
 const CELL_FOLDER = /-seed\d+-[0-9a-f]{12}$/

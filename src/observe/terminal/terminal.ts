@@ -27,7 +27,7 @@ type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: N
 
 export interface Greeting
   extends Pick<PeerStatus, 'environment' | 'algorithm' | 'choice' | 'graph' | 'search'>,
-    Pick<PeerStatus, 'peerName' | 'addresses' | 'averaging' | 'observing'> {
+    Pick<PeerStatus, 'peerName' | 'addresses' | 'averaging' | 'observing' | 'machine'> {
   readonly version: string
   readonly dataDir: string
   /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
@@ -69,6 +69,7 @@ export function greeting(facts: Greeting): string[] {
     `Grapevine ${facts.version}: ${doing(facts)} ${terminalSafe(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     ...(settings === '' ? [] : [`  settings     ${settings}`]),
     ...(facts.choice?.observation === undefined ? [] : [`  observation  ${terminalSafe(facts.choice.observation)}`]),
+    ...(facts.machine?.gpuText === undefined ? [] : [`  device       ${terminalSafe(facts.machine.gpuText)}`]),
     ...cooperationLines(facts),
     `  data folder  ${facts.dataDir}${facts.peerName === undefined ? '' : ` (peer name ${terminalSafe(facts.peerName)})`}`,
     `  open to      ${isLocal ? `this machine only; for others: ${facts.command} --lan` : others}`,

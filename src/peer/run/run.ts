@@ -5,6 +5,7 @@
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
+import { cpuEngine } from '../../engines/capabilities.ts'
 import { asTrained } from '../../envs/module/upgrade-players.ts'
 import type { Options } from '../../envs/options.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
@@ -25,6 +26,7 @@ import type { SameUser } from '../../ports/same-user.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Workers } from '../../ports/workers.ts'
 import type { ChoiceText } from '../../settings/choice-text.ts'
+import { gpuWishOf } from '../../settings/machines/gpu.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { hasGoal } from '../../settings/until.ts'
 import type { LearnedCounts } from '../../store/checkpoint-file.ts'
@@ -181,13 +183,14 @@ export function learnerSettings(
     networkModule: settings.networkModule,
     weightsSeed: manifest.seed,
     actorSeed: seedFor(id, actorSeed(manifest.seed, settings, self, joined, resumedSteps)),
-    engine: settings.engine,
+    engine: cpuEngine(settings.engine),
     ...(settings.backend && { backend: settings.backend }),
     deterministic: settings.deterministic,
     // An observer steps no environment.
     ...(settings.observe
       ? { observes: true }
       : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes, localPeers: settings.localPeers }),
+    gpuWish: gpuWishOf(settings),
     // Peers that only average, or train the candidates of a search, do not divide the environments among them.
     ...(members !== undefined && (cooperationOf(manifest).way === 'gradients' || experience !== undefined) && { members }),
     threads: settings.threads,

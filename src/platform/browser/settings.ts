@@ -24,6 +24,7 @@ export function tabSettings({ addresses, run }: Invitation): PeerSettings {
     environmentOptions: {},
     networkModule: null,
     program: null,
+    engine: 'wasm',
     cores: 1,
     chosen: [],
     threads: 1,

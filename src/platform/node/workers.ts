@@ -49,9 +49,9 @@ export function threadWorkers({
     memoryBytes: defaultMemoryLimit(),
     learner(settings) {
       const isInline = runsInline(settings)
-      const learner = startPlanned(settings, (planned) =>
-        isInline ? inlineLearner(planned) : startLearnerThread(planned, stopping.signal, nextThread()),
-      )
+      const start = (planned: LearnerSettings) =>
+        isInline ? inlineLearner(planned) : startLearnerThread(planned, stopping.signal, nextThread())
+      const learner = startPlanned(settings, start, stopping.signal)
       learners.push(learner)
       return learner
     },

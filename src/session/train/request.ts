@@ -105,7 +105,6 @@ function foreignArgumentAdvice(): Readonly<Record<string, string>> {
     algorithm: `write ${keyword('algo')}`,
     tensorboard_log: `${keyword('metrics', 'tensorboard')} writes its files into the data folder`,
     progress_bar: `${keyword('verbose', false)} hides the bar`,
-    device: 'the built-in learners run on the CPU',
     ...(inTypeScript()
       ? { ...ONLY_IN.python, set: 'give each hyperparameter as an option, and those of the environment in envKwargs' }
       : {}),

@@ -36,6 +36,11 @@ export function shareOfMachine(given: GivenSettings, variables: Variables, avail
   return { localPeers, cores: given.cores ?? coresOfEach(Math.min(available, ofTask), localPeers / (tasks ?? 1)) }
 }
 
+/** This peer's place among the peers on its machine, from 0. */
+export function localRankOf(given: GivenSettings, { LOCAL_RANK, SLURM_LOCALID }: Variables): number {
+  return given['local-rank'] ?? countOf(LOCAL_RANK ?? SLURM_LOCALID) ?? 0
+}
+
 /**
  * The number of SLURM tasks on this node, or null outside srun. `2(x3),1` means two tasks on each of three nodes, and one on the fourth.
  */

@@ -58,7 +58,11 @@ export function layerNormWeightGradient(step: Step, { rows }: Translation): Prod
   return {
     size: [fixed(1), times(rows, groups), 2 * width],
     a: { body: 'v = 1;', isAlongK: true },
-    b: { body: `v = ${d}; if (n < ${width}) { v *= ${normalised}; }`, reads: [source.region, target.region, saved.region], isAlongK: false },
+    b: {
+      body: `v = ${d}; if (n < ${width}) { v *= ${normalised}; }`,
+      reads: [source.region, target.region, saved.region],
+      isAlongK: false,
+    },
     store: { body: `G[select(${bias / 4}u, ${weights / 4}u, (n < ${width})) + n % ${width}] = v;` },
   }
 }

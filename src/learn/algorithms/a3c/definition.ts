@@ -28,4 +28,5 @@ export const a3c: AlgorithmDefinition<Hyperparameters> = {
   ],
   load: async () => (await import('./algorithm.ts')).A3C,
   loadActor: async () => (await import('./threads.ts')).workFreely,
+  updatesInActors: true,
 }

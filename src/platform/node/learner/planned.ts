@@ -12,14 +12,19 @@ import type { Learner } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { MachineReason, MachineUse } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { chooseGpu } from './gpu-choice.ts'
 import { type Situation, situationOf } from './workload.ts'
 
 const ONE_WORKER = { mostShards: 1, mostWorkersEach: 1, keepsEnvironments: true }
 
 /** Tries the plans from the largest to the smallest. If all fail, rejects with the error that `start` gave for the smallest. */
-export async function startPlanned(settings: LearnerSettings, start: (planned: LearnerSettings) => Promise<Learner>): Promise<Learner> {
-  const plans = await plansFor(settings)
-  if (plans.length === 0) return start(settings.chosen?.includes('threads') ? settings : { ...settings, threads: 1 })
+export async function startPlanned(
+  settings: LearnerSettings,
+  start: (planned: LearnerSettings) => Promise<Learner>,
+  signal?: AbortSignal,
+): Promise<Learner> {
+  const plans = await plansFor(settings, {}, signal)
+  if (plans.length === 0) return start(await unplanned(settings, signal))
   for (;;) {
     try {
       return await start(withPlan(settings, plans.shift()!))
@@ -27,7 +32,7 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
       if (!(error instanceof GrapevineError) || error.code === 'stopped') throw error
       // The system refused a thread, under a limit that the plan did not know. Plan again with no spare threads, because a plan that only
       // just fits would leave no thread for evaluations.
-      if (error.code === 'thread_limit') return start(withPlan(settings, (await plansFor(settings, { spareThreads: 0 }))[0]!))
+      if (error.code === 'thread_limit') return start(withPlan(settings, (await plansFor(settings, { spareThreads: 0 }, signal))[0]!))
       if (plans.length === 0) throw error
     }
   }
@@ -37,7 +42,7 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
  * The best plan, followed by its fallbacks. The list is empty if no cores are given, or if the user's program steps the environments
  * itself.
  */
-export async function plansFor(settings: LearnerSettings, limits: Partial<Situation> = {}): Promise<MachineUse[]> {
+export async function plansFor(settings: LearnerSettings, limits: Partial<Situation> = {}, signal?: AbortSignal): Promise<MachineUse[]> {
   const { cores, environment } = settings
   if (cores === undefined || sourceOf(environment.id).kind === 'program') return []
   let situation = await situationOf(settings, cores)
@@ -46,7 +51,7 @@ export async function plansFor(settings: LearnerSettings, limits: Partial<Situat
     return useOf(settings, situation, reason)
   }
   requireWorkerEach(settings, situation)
-  const best = narrowed(limits)
+  const best = narrowed({ ...(await chooseGpu(settings, situation, signal)), ...limits })
   const plans = [best]
   if (best.widening > 1) plans.push(narrowed({ keepsEnvironments: true }, 'refused'))
   const { shards, workers } = plans.at(-1)!
@@ -65,12 +70,21 @@ export async function expectedShards(settings: LearnerSettings): Promise<number>
   return ['memory', 'open_files', 'threads'].includes(reason) ? 1 : shards
 }
 
+/** The settings of a learner without a plan. It has one core unless the user gave threads, and may still have a GPU. */
+async function unplanned(settings: LearnerSettings, signal?: AbortSignal): Promise<LearnerSettings> {
+  const { cores, gpuWish, chosen, threads } = settings
+  const decided = cores !== undefined && gpuWish ? await chooseGpu(settings, await situationOf(settings, 1), signal) : null
+  return { ...settings, threads: chosen?.includes('threads') ? threads : 1, gpu: decided?.gpuUse }
+}
+
 /** Plans for `situation`, and adds the cores used, the reason for the plan's size, and a summary for the user. */
 function useOf(settings: LearnerSettings, situation: Situation, reason?: MachineReason): MachineUse {
-  const { cores, actors, vectors, measured, inPython } = situation
+  const { cores, actors, vectors, measured, inPython, gpuUse, gpuText } = situation
   const made = planMachine(situation)
   const plan = {
     ...made,
+    ...(gpuUse && { gpu: gpuUse }),
+    ...(gpuText && { gpuText }),
     step: measured,
     usedCores: actors === 0 ? made.usedCores : Math.min(cores, made.threads + vectors * made.workers),
     reason: reason ?? (inPython && measured === null && made.reason === 'fast_steps' ? 'unmeasured' : made.reason),
@@ -93,5 +107,6 @@ function withPlan(settings: LearnerSettings, machine: MachineUse): LearnerSettin
     environment: sourceOf(environment.id).inPython ? { ...environment, options: { ...environment.options, ...inPython } } : environment,
     threads: machine.threads,
     machine,
+    gpu: machine.gpu,
   }
 }

@@ -16,7 +16,7 @@ import type { Workload } from '../../../learn/machine/plan.ts'
 import { keepsEnvironments, runSizesOf } from '../../../learn/machine/run-sizes.ts'
 import type { Circumstances } from '../../../learn/machine/summary.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
-import type { StepCost } from '../../../ports/machine.ts'
+import type { GpuUse, StepCost } from '../../../ports/machine.ts'
 import { flag } from '../../../util/advice.ts'
 import { spareAddressBytes } from '../../../util/threads/address-space.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
@@ -44,8 +44,11 @@ const WAKING_MS = 2
 /** The cost that is assumed for a step that was not measured. */
 const FREE_STEP: StepCost = { stepMs: 0, cpuMs: 0, workerBytes: 0 }
 
-/** The input of the plan. `measured` is the cost of a step of a custom or Python environment, or null if no step was measured. */
-export type Situation = Workload & Circumstances & { readonly measured: StepCost | null }
+/**
+ * The input of the plan. `measured` is the cost of a step of a custom or Python environment, or null if no step was measured.
+ * `gpuUse` is absent on the CPU.
+ */
+export type Situation = Workload & Circumstances & { readonly measured: StepCost | null; readonly gpuUse?: GpuUse }
 
 export async function situationOf(settings: LearnerSettings, cores: number): Promise<Situation> {
   const { algorithm, environment, threads, chosen, maxStepsPerSecond, members = 1, localPeers = 1 } = settings

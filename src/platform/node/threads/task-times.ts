@@ -11,10 +11,9 @@ import type { Task } from '../../../learn/task.ts'
 import { planTask } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
-import type { NetworkSpec } from '../../../ports/model.ts'
 import { product } from '../../../util/shapes.ts'
-import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { timeUpdate } from './network-times.ts'
 import { measuredModule } from './preflight.ts'
 
 /** The bytes of a step besides its observation: the action, its log-probability, the reward, and the end-of-episode flags. */
@@ -52,7 +51,7 @@ export async function timeTask(
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, updatesPerStep = 1 / batchSize } = own
-  const updatesMs = rows * updatesPerStep * (await timeUpdate(network, batchSize))
+  const updatesMs = rows * updatesPerStep * timeUpdate(await createEngine('wasm', { deterministic: false }), network, batchSize)
   const rolloutMs = (settings.modules[0]?.isRemote ? own.rolloutLength : rows) * stepMs
   // A message may have to bring every frame of a stack.
   const stepBytes = Math.min(mostFramesIn(wrappers) * observationBytes, floatBytes) + STEP_BYTES
@@ -89,33 +88,4 @@ export function builtinStepCost(id: string, options: Task['environmentOptions'])
   }
   vector.close()
   return { stepMs: least, cpuMs: least, workerBytes: 0 }
-}
-
-/** Milliseconds of one optimiser step on `batch` samples. */
-async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
-  // Critics with batch normalisation evaluate each sample and its next step in one batch, which is twice as large.
-  const most = spec.critics === undefined ? batch : 2 * batch
-  const network = (await createEngine('wasm', { deterministic: false })).build(spec, most)
-  const { critics } = network
-  const criticRows = critics?.normalisesBatches ? most : batch
-  const criticInputs = new Float32Array(criticRows * product(spec.input))
-  const parameters = network.allocate()
-  const gradient = network.allocate()
-  const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-5 })
-  const observations = criticInputs.subarray(0, batch * product(spec.input))
-  let least = Number.POSITIVE_INFINITY
-  for (let i = 0; i < TIMED_UPDATES; i++) {
-    const startedAtMs = performance.now()
-    // A shared encoder also reads the next observations.
-    network.encoder?.forward(parameters, observations, batch)
-    network.forward(parameters, observations, batch)
-    network.backward(parameters, observations, batch, gradient)
-    // The critics run twice: once as the target network, and once as the trained network.
-    for (let pass = 0; pass < 2; pass++) critics?.forward(parameters, criticInputs, criticRows)
-    critics?.backward(parameters, criticInputs, criticRows, gradient)
-    network.step(optimiser, parameters, gradient, 1e-3, null)
-    least = Math.min(least, performance.now() - startedAtMs)
-  }
-  network.dispose()
-  return least
 }
