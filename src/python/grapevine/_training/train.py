@@ -423,6 +423,9 @@ def _plain(name: str, value: Any) -> Any:
 
     if name in ("activation", "activation_fn") and callable(value):
         return getattr(value, "__name__", type(value).__name__)
+    # Such as torch.device("cuda:1").
+    if name == "device" and type(value).__name__ == "device":
+        return str(value)
     try:
         return json.loads(json.dumps(value, default=convert, allow_nan=False))
     except (TypeError, ValueError):
