@@ -263,7 +263,7 @@ test('all faults are reported at once, each naming its place and the nearest cho
     '--codec names no codec known here: "f61"; did you mean f16?',
     '--period must be a whole number from 1 to 1000000, or auto, not "0".',
     '--listen has no valid address in "/ip4/1.2.3.4/tpc/1": did you mean /ip4/1.2.3.4/tcp/1?',
-    '--engine names no engine known here: "torch"; choose one of wasm, tfjs.',
+    '--engine names no engine known here: "torch"; choose one of wasm, webgpu, tfjs.',
     '--until steps must be a whole number from 1 to 9007199254740991, not "-1".',
   ])
 })

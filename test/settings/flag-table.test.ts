@@ -20,6 +20,7 @@ const SAMPLES: Readonly<Record<string, unknown>> = {
   ...{ switch: true, number: 1.5, count: 7, size: '512MiB', name: 'left', file: 'a-file', folder: 'a-folder', paths: 'data' },
   ...{ listen: '127.0.0.1:4001', announce: '127.0.0.1:4002', http: '127.0.0.1:4003', metrics: 'csv', until: 'minutes=5' },
   findings: 'hash_order',
+  device: 'cpu',
 }
 
 /** They have no effect on loopback. A dry run opens no socket. */
@@ -79,7 +80,7 @@ test('a default is what a peer has without the flag, also in a tab', () => {
 
 test('hosts get the inherited flags and no others', async () => {
   const given = Object.fromEntries(LOCAL.filter(([, row]) => row.inherited === true).map(([name, row]) => [name, sampleOf(row)]))
-  const launcher = resolved({ ...given, hosts: 'localhost', relay: true, 'peer-name': 'launcher', 'data-dir': folder })
+  const launcher = resolved({ ...given, engine: 'tfjs', hosts: 'localhost', relay: true, 'peer-name': 'launcher', 'data-dir': folder })
   const passed = (await taskOf(launcher, folder)).flags(undefined, false)
   for (const [name, { inherited }] of LOCAL) {
     if (inherited === true) assert.deepEqual(Object(resolved(passed))[settingOf(name)], Object(launcher)[settingOf(name)], name)

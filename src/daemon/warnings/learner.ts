@@ -133,7 +133,7 @@ export function watchGpu({ learner }: { readonly learner: Learner }, emit: (even
   return learner.onProgress(({ deviceFailure }) => {
     if (deviceFailure === undefined || isTold) return
     isTold = true
-    const message = `This peer has given up its GPU: ${deviceFailure}. It goes on with the CPU, from its last copy of the weights. Stop and resume the run to plan again, for the GPU or for all cores.`
+    const message = `This peer has given up its GPU: ${deviceFailure}. It continues with the CPU, from its last copy of the weights. Stop and resume the run to plan again, for the GPU or for all cores.`
     emit({ event: 'warning', code: 'gpu_lost', message })
   })
 }

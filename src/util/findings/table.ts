@@ -51,7 +51,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['rewards_differ', 'no_hindsight', 'demonstrations', 'curriculum_not_restored'], '[hindsight replay, demonstrations and curricula](sparse-rewards.md)'],
     [['no_effect'], 'a given setting is unused, or may be misspelt'],
     [['actors_unused', 'backend_broken', 'engine_fallback'], '[cores and engines](cores.md)'],
-    [['gpu_lost'], 'the [GPU failed](gpus.md#if-the-device-fails), and the peer goes on with the CPU'],
+    [['gpu_lost'], 'the [GPU failed](gpus.md#if-the-device-fails), and the peer continues with the CPU'],
     [['eval_env_changed', 'eval_env_differs', 'evaluation_cut', 'evaluation_failed'], '[evaluations](results.md#evaluations); an episode without a time limit is cut at 1,100,000 steps'],
     [['policy_fell', 'policy_choice', 'search_result'], "[the best policy](results.md#the-best-policy), or a search's winner"],
     [['arguments_kept', 'init_from', 'replay_empty', 'replay_too_large', 'run_left'], '[resuming a run, or starting from a policy](policies.md#resume)'],
