@@ -1,9 +1,13 @@
 /**
- * What a critic gains from the true state of a robot with noisy sensors (tasks/noisy-robot.ts). On both sides the actor sees four frames of
+ * What a critic gains from the true state of a robot with noisy sensors (tasks/noisy-robot.ts). On all sides the actor sees four frames of
  * the sensors. The figure is the steps until the greedy return has made 90% of the mean gain of the side `plain`, which has no state.
+ * On the side `seeing`, the actor reads the state too. The side `sb3` is Stable-Baselines3 without the state (critic-only/rival.py), and its
+ * runs in critic-only/stored.jsonl are not repeated.
  */
+import { join } from 'node:path'
 import { withSurvey } from '../../src/daemon/surveyed.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import { evaluatorFor } from '../../src/learn/evaluate/replica-evaluation.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
@@ -13,6 +17,7 @@ import { resolveSettings } from '../../src/settings/settings.ts'
 import { meanOf } from '../../src/util/numbers.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { replicaOf } from './measures/learner.ts'
+import { runPython, storedFigures } from './public/runs.ts'
 import type { Result, Row, Run, Study } from './runner/study.ts'
 import { id, make } from './tasks/noisy-robot.ts'
 
@@ -20,9 +25,20 @@ const EVALUATIONS = 30
 const EVALUATION = { episodes: 48, deterministic: true, seed: 1_000_000 }
 const SHARE_OF_GAIN = 0.9
 
-type RobotRun = Run<'algo' | 'steps' | 'flags'>
+interface RobotRun extends Run<'algo' | 'steps' | 'flags' | 'python'> {
+  readonly isRival?: true
+}
 
-async function measure({ algo, steps, seed, flags }: RobotRun): Promise<Result> {
+async function measureRival({ algo, steps, seed, python }: RobotRun): Promise<Result> {
+  const folder = join(import.meta.dirname, 'critic-only')
+  const words = [algo, steps, seed, EVALUATIONS].map(String)
+  const episodes = Array.from({ length: EVALUATION.episodes }, (_, k) => String(instanceSeed(seedsFrom(EVALUATION.seed) + k)))
+  const returns = storedFigures(folder, words) ?? (await runPython(python, join(folder, 'rival.py'), [...words, ...episodes]))
+  const curve = Object.entries(returns).map(([made, greedy]): [number, number] => [Number(made), greedy])
+  return { figures: { greedy: curve.at(-1)![1] }, curve }
+}
+
+async function measureOurs({ algo, steps, seed, flags }: RobotRun): Promise<Result> {
   registerEnv(id, make)
   const set = [
     `horizonSteps=${steps}`,
@@ -39,9 +55,10 @@ async function measure({ algo, steps, seed, flags }: RobotRun): Promise<Result> 
     while (learner.steps < (i * steps) / EVALUATIONS) learner.update()
     return [learner.steps, evaluator.evaluate(replicaOf(learner), EVALUATION).mean]
   })
+  const { 'train/explained_variance': explained = Number.NaN } = learner.progress(false, null).statistics
   learner.dispose()
   evaluator.dispose()
-  return { figures: { greedy: curve.at(-1)![1] }, curve }
+  return { figures: { greedy: curve.at(-1)![1], explained }, curve }
 }
 
 function withSteps(rows: readonly Row[]): Row[] {
@@ -52,13 +69,18 @@ function withSteps(rows: readonly Row[]): Row[] {
 }
 
 export const study: Study<RobotRun> = {
-  setup: { flags: {} },
+  setup: { flags: {}, python: 'python3' },
   tasks: { ppo: { algo: 'ppo', steps: 60_000 }, sac: { algo: 'sac', steps: 6_000 } },
-  sides: { plain: { flags: { 'set.env.state': 'false' } }, criticOnly: { flags: { 'set.criticOnly': 'state' } } },
+  sides: {
+    plain: { flags: { 'set.env.state': 'false' } },
+    criticOnly: { flags: { 'set.criticOnly': 'state' } },
+    seeing: {},
+    sb3: { isRival: true },
+  },
   seeds: { first: 1_000, count: 10 },
   figure: { name: 'steps', better: 'lower' },
   isLight: true,
   isUntimed: true,
-  measure,
+  measure: (run) => (run.isRival ? measureRival(run) : measureOurs(run)),
   derive: withSteps,
 }
