@@ -13,8 +13,11 @@ const GROUPS = {
   fusion: ['readings', 'readings+camera', 'camera', 'camera+readings'],
 }
 
-/** Added to Grapevine's seeds, because its first run of Doom had a part in choosing the size of a rollout. */
-const UNUSED_SEEDS = 100
+/** The tasks with readings beside a camera. */
+const FUSED = ['Reach', 'readings+camera', 'camera+readings']
+
+/** Added to Grapevine's seeds, because lower ones were seen before the sizes of its rollouts and minibatches were chosen. */
+const UNUSED_SEEDS = { usual: 100, fused: 200 }
 
 interface CameraRun extends Run<'python'> {
   readonly task: string
@@ -22,7 +25,8 @@ interface CameraRun extends Run<'python'> {
 }
 
 async function measure({ task, player, seed, python }: CameraRun): Promise<Result> {
-  const words = [task, player, String({ grapevine: seed + UNUSED_SEEDS, sb3: seed, random: 1_000 }[player])]
+  const unused = UNUSED_SEEDS[FUSED.includes(task) ? 'fused' : 'usual']
+  const words = [task, player, String({ grapevine: seed + unused, sb3: seed, random: 1_000 }[player])]
   process.env.PYTHONPATH = [join(import.meta.dirname, 'public'), process.env.PYTHONPATH ?? []].flat().join(delimiter)
   const folder = join(import.meta.dirname, 'cameras')
   return { figures: storedFigures(folder, words) ?? (await runPython(python, join(folder, 'train.py'), words)) }
