@@ -1,5 +1,7 @@
 /** The engine webgpu computes what the engine wasm does, which the other files of this folder compare with references. */
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { copyArena, type Engine, type EngineNetwork, type OptimiserSpec } from '../../src/engines/engine.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
@@ -233,6 +235,12 @@ describe('the engine webgpu', WITH_WEBGPU, () => {
     assertAgree(ofGpu!.seen, ofCpu!.seen)
     assert.match(engine.deviceFailure!, /^the device was lost/)
   })
+
+  for (const way of ['terminate', 'exit'])
+    test(`the process survives ${way}() while a device is busy`, () => {
+      const { status, stderr } = spawnSync(process.execPath, [join(import.meta.dirname, '../support/busy-device.ts'), way])
+      assert.equal(status, 0, String(stderr))
+    })
 
   test("a batch beyond the device's limits moves the network to the CPU, and loses nothing", async () => {
     const engine = await createGpuEngine({ deterministic: true })

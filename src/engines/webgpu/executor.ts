@@ -6,6 +6,9 @@ const USAGE = { mapRead: 1, copySource: 4, copyTarget: 8, uniform: 64, storage: 
 const COMPUTE_STAGE = 4
 const MAP_FOR_READING = 1
 
+/** Enough to keep a device busy. Destroying it waits for all submitted work, so more would delay Ctrl-C. */
+const MOST_SUBMITTED = 8
+
 const ERROR_KINDS: readonly GPUErrorFilter[] = ['internal', 'out-of-memory', 'validation']
 
 interface Program {
@@ -25,6 +28,8 @@ export class Executor {
   /** The commands that have not been submitted yet, and the buffers that they use. */
   #encoder: GPUCommandEncoder | null = null
   readonly #inUse = new Set<GPUBuffer>()
+  /** The ends of the latest submissions, with the oldest first. */
+  readonly #submitted: Promise<unknown>[] = []
   #staging: GPUBuffer | null = null
   #failure: string | null = null
 
@@ -41,6 +46,7 @@ export class Executor {
 
   async execute(command: Command): Promise<void> {
     const device = this.#device
+    while (this.#submitted.length > MOST_SUBMITTED) await this.#submitted.shift()
     if (command.kind === 'run') this.#run(this.#programs.get(command.id)!, command)
     else if (command.kind === 'write') this.#write(this.#buffers.get(command.id)!, command.at, command.values)
     else if (command.kind === 'copy') {
@@ -59,13 +65,16 @@ export class Executor {
   }
 
   submit(): void {
-    if (this.#encoder !== null) this.#device.queue.submit([this.#encoder.finish()])
+    if (this.#encoder === null) return
+    const { queue } = this.#device
+    queue.submit([this.#encoder.finish()])
+    this.#submitted.push(queue.onSubmittedWorkDone().catch(() => undefined))
     this.#encoder = null
     this.#inUse.clear()
   }
 
-  /** Waits for all commands, and then fills the arrays of `reads`. If anything has failed, it fills none of them. */
-  async read(reads: readonly Read[]): Promise<void> {
+  /** Waits for all commands, and then fills the arrays of `reads`. If anything has failed or `check` then throws, it fills none of them. */
+  async read(reads: readonly Read[], check: () => void): Promise<void> {
     const bytes = reads.reduce((sum, { into }) => sum + into.byteLength, Float32Array.BYTES_PER_ELEMENT)
     if (this.#staging === null || this.#staging.size < bytes) {
       this.#staging?.destroy()
@@ -80,6 +89,8 @@ export class Executor {
     })
     this.submit()
     await staging.mapAsync(MAP_FOR_READING, 0, bytes).finally(() => this.#requireSound())
+    this.#submitted.length = 0
+    check()
     const mapped = staging.getMappedRange(0, bytes)
     // `fill` is one memcpy, where `set` would copy into shared memory word by word.
     for (const [i, { into }] of reads.entries())

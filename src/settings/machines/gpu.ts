@@ -21,7 +21,7 @@ function asksForGpu(device: string): boolean {
 export function gpuConflict({ device, engine, deterministic }: Choices, isEngineOpen: boolean): string | null {
   const [ofDevice, ofEngine] = [flag('device', device), flag('engine', engine)]
   if (engine === GPU_ENGINE ? device === 'cpu' : asksForGpu(device) && !isEngineOpen)
-    return `${ofDevice} contradicts ${ofEngine}, because the engine ${GPU_ENGINE} is the one for GPUs; leave one of them out.`
+    return `${ofDevice} contradicts ${ofEngine}, which ${engine === GPU_ENGINE ? 'trains on a GPU' : 'cannot use a GPU'}; leave one of them out.`
   if (!deterministic || !(engine === GPU_ENGINE || asksForGpu(device))) return null
   return `${flag('deterministic', true)} needs the CPU, because GPUs differ in how they round; leave it or ${asksForGpu(device) ? ofDevice : ofEngine} out.`
 }

@@ -4,6 +4,7 @@ import { Worker, type WorkerOptions } from 'node:worker_threads'
 import { GrapevineError, messageOf } from '../errors.ts'
 import { ownFile } from '../own-files.ts'
 import { overAddressLimit, spareAddressBytes } from './address-space.ts'
+import { awaitHolders, wordsOfNextThread } from './holds.ts'
 
 const SOURCE_WORKER = 'platform/node/entries/source-worker.cjs'
 
@@ -14,6 +15,28 @@ const THREAD_BYTES = 96 * 1_048_576
 
 /** The number of threads that are starting and have not reserved their address space yet. */
 let starting = 0
+
+/** The words (holds.ts) of the threads that this one started and that still run. */
+const running = new Set<Int32Array>()
+process.on('exit', () => running.forEach(awaitHolders))
+
+/** A thread that is terminated only once nothing in or below it holds that off. */
+class HeldWorker extends Worker {
+  readonly #words: Int32Array
+
+  constructor(entry: URL, options: WorkerOptions) {
+    const words = wordsOfNextThread()
+    super(entry, options)
+    this.#words = words
+    running.add(words)
+    this.once('exit', () => running.delete(words))
+  }
+
+  override terminate(): Promise<number> {
+    awaitHolders(this.#words)
+    return super.terminate()
+  }
+}
 
 /**
  * Starts a worker thread. `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, which is loaded through
@@ -34,8 +57,8 @@ function start(entry: URL, given: WorkerOptions): Worker {
   const options = process.execArgv.some((word) => word.startsWith('--input-type')) ? { execArgv: [], ...given } : given
   try {
     return entry.pathname.endsWith('.ts')
-      ? new Worker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
-      : new Worker(entry, options)
+      ? new HeldWorker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
+      : new HeldWorker(entry, options)
   } catch (error) {
     if (!messageOf(error).includes('EAGAIN')) throw error
     const message = "The system allows no further thread; raise ulimit -u or the container's pids.max, or end other programs."
