@@ -101,13 +101,13 @@ for (const [kind, runs] of Object.entries({ members: RUNS, shards: SMALL_RUNS })
         const theirs = joined(dealt.flat().map(({ advantages }) => advantages)).sort((a, b) => a - b)
         assert.ok(all.toSorted().every((advantage, i) => Math.abs(advantage - theirs[i]!) < 1e-5))
         for (const [i, batch] of this.all.entries()) {
-          for (const column of COLUMNS) batch[column]?.set(joined(dealt.map((each) => each[i]![column]!)))
-          observations[i] = Array.from(batch.observations)
+          const ofAll = (column: (typeof COLUMNS)[number]) => joined(dealt.map((each) => each[i]![column]!))
+          for (const column of COLUMNS) if (batch[column]?.length) batch[column].set(ofAll(column))
+          observations[i] = ofAll('observations')
         }
       })
       t.mock.method(Minibatches.prototype, 'take', function (this: Minibatches, i: number) {
-        this.all[i]!.observations.set(observations[i]!)
-        return this.all[i]!
+        return { ...this.all[i]!, observations: Float32Array.from(observations[i]!) }
       })
       one.update()
       assertSameMove(start, stateOf(one).values, stateOf(cores[0]!).values)

@@ -28,7 +28,7 @@ const WITHOUT_DEFAULT =
   `accept expect init-from demonstrations rendezvous hosts requirements include exclude announce metrics nice network swarm-key allow max-memory until threshold
   eval-every program trialEpisodes layers criticLayers criticOnly normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond
   horizonSeconds planned-peers local-peers eval-env maxRows observationLayout usual-period run-options run-single index-group env-vars
-  baseline`.split(/\s+/)
+  baseline local-rank`.split(/\s+/)
 
 async function planned(flags: Values, program: ProgramOffer | null) {
   const asked = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 7, program })
@@ -50,7 +50,15 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
   const nesterov = outer?.momentum ? outer : undefined
   const flags = {
     ...{ algo: algorithm?.id, name, seed, period, partner: isServed ? undefined : partner, server: isServed ? SELF : undefined },
-    ...{ search: false, resume: false, set: {}, listen: settings.listen, cores: settings.cores, http: '127.0.0.1:0' },
+    ...{
+      search: false,
+      resume: false,
+      set: {},
+      listen: settings.listen,
+      cores: settings.cores,
+      engine: settings.engine,
+      http: '127.0.0.1:0',
+    },
     'share-experience': algorithm === undefined || algorithm.id === 'ppo' || sharesReplay ? 'auto' : 'none',
     ...{ 'data-dir': '~/.grapevine/default', 'peer-name': 'host' },
   }

@@ -115,6 +115,6 @@ test('a second tree that links to the packages of the first finds what they expo
 })
 
 test('no thread of Node is started past the cache', () => {
-  const starts = (path: string) => path.endsWith('.ts') && readFileSync(join(ROOT, path), 'utf8').includes('new Worker(')
+  const starts = (path: string) => path.endsWith('.ts') && /new Worker\(|extends Worker\b/.test(readFileSync(join(ROOT, path), 'utf8'))
   assert.deepEqual(filesUnder('src').filter(starts), ['src/platform/browser/connection.ts', 'src/util/threads/new-worker.ts'])
 })
