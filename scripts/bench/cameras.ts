@@ -13,6 +13,9 @@ const GROUPS = {
   fusion: ['readings', 'readings+camera', 'camera', 'camera+readings'],
 }
 
+/** CnnPolicy takes only bytes with three axes. */
+const REFUSED_BY_RIVAL = ['floats', 'dark', 'millimetres', 'metres', 'stacked']
+
 /** The tasks with readings beside a camera. */
 const FUSED = ['Reach', 'readings+camera', 'camera+readings']
 
@@ -37,8 +40,7 @@ export const study: Study<CameraRun> = {
   tasks: Object.fromEntries(Object.values(GROUPS).flatMap((tasks) => tasks.map((task) => [task, { task }]))),
   groups: GROUPS,
   sides: { sb3: { player: 'sb3' }, grapevine: {}, random: { player: 'random' } },
-  // The rival's CnnPolicy refuses most of the encodings. Of the tasks with a useless sensor, it gets those with both sensors.
-  applies: (task, side) => side !== 'sb3' || ![...GROUPS.encodings.slice(1), 'readings', 'camera'].includes(task),
+  applies: (task, side) => side !== 'sb3' || !REFUSED_BY_RIVAL.includes(task),
   seeds: { first: 1_000, count: 10 },
   figure: { name: 'greedy', better: 'higher' },
   measure,
