@@ -26,27 +26,21 @@ export interface EngineCapabilities extends Features {
   readonly addressableBytes: number
 }
 
+const OWN_KERNELS: EngineCapabilities = {
+  recurrent: true,
+  critics: true,
+  tables: true,
+  customModels: false,
+  threads: true,
+  backends: false,
+  addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
+}
+
 /** The engines, in order of preference. */
 export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
-  wasm: {
-    recurrent: true,
-    critics: true,
-    tables: true,
-    customModels: false,
-    threads: true,
-    backends: false,
-    addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
-  },
+  wasm: OWN_KERNELS,
   // A network with a GRU or a table stays on the CPU within this engine, so that a GPU changes no default.
-  webgpu: {
-    recurrent: true,
-    critics: true,
-    tables: true,
-    customModels: false,
-    threads: true,
-    backends: false,
-    addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
-  },
+  webgpu: OWN_KERNELS,
   tfjs: {
     recurrent: false,
     critics: false,
