@@ -19,7 +19,7 @@ const DIVISION = { peers: 8, leastSteps: 0 }
 // 416 steps are collected in pieces, and 410 at once. Both hold two truncations in each environment.
 for (const length of [410, 416])
   for (const set of [[], ['memory=8']])
-    test(`a rollout of ${length} steps ${set} gets the values and log-probabilities that newer weights would have recorded`, () => {
+    test(`a rollout of ${length} steps ${set} gets the values that newer weights would have recorded`, () => {
       const spec = settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, ...set] }).network
       const network = createWasmEngine({ deterministic: true }).build(spec, 64)
       const [older, newer] = [network.allocate(), network.allocate()]
@@ -35,9 +35,7 @@ for (const length of [410, 416])
         )
       })
       assert.notDeepEqual(revalued!.values, expected!.values)
-      const logProbs = new Float32Array(revalued!.rows)
-      revalued!.revalue(newer, logProbs)
-      assertClose(logProbs, [...expected!.logProbs!], 1e-4)
+      revalued!.revalue(newer)
       for (const name of ['values', 'nextValues'] as const) assertClose(revalued!.trajectory[name], [...expected!.trajectory[name]], 1e-4)
     })
 
@@ -53,16 +51,30 @@ test('arrivals are taken between the rollout and its updates, and only by a goss
   core.dispose()
 })
 
-test("a peer's updates are clipped against the caught-up policy, so they do not undo the others' move", async () => {
-  const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=1', 'batchSize=65536'] }))
+/** The statistics of one update on a whole rollout, before which the others have moved the policy's mean by `move`. */
+async function afterMove(move: number, peers: number, set: string[] = []) {
+  const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=1', 'batchSize=65536', ...set] }))
   const { parameterCount, slices } = core.description
   const { offset } = slices.find(({ name }) => name === 'mean/bias')!
-  core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, 0.6)))
-  core.setDivision(DIVISION)
+  core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, move)))
+  core.setDivision({ ...DIVISION, peers })
   core.update()
-  // Against the collecting policy, three quarters of the ratios would lie outside the clip range before the first update.
-  assert.ok(core.progress(false, null).statistics['train/clip_fraction']! < 0.01)
+  const { statistics } = core.progress(false, null)
   core.dispose()
+  return statistics
+}
+
+for (const lag of ['policyLag=0', 'policyLag=1'])
+  test(`with ${lag}, the others' move counts against a peer's clip range`, async () => {
+    assert.equal((await afterMove(0, 8, [lag]))['train/clip_fraction'], 0)
+    // A move by one standard deviation leaves a ratio within 0.625 and 1.375 for the noise from 0.03 to 0.82, which has a probability of 0.28.
+    assertClose([(await afterMove(0.8, 8, [lag]))['train/clip_fraction']!], [0.72], 0.12)
+  })
+
+test('the clip range widens with the share of the rollout that others collect', async () => {
+  const rangeOf = async (peers: number, set?: string[]) => (await afterMove(0, peers, set))['train/clip_range']!
+  assertClose([await rangeOf(1), await rangeOf(2), await rangeOf(8)], [0.2, 0.3, 0.375])
+  assertClose([await rangeOf(2, ['clipRange=0.1'])], [0.15])
 })
 
 test("all shards learn on from the leader's arrivals, and count no sample twice", async () => {

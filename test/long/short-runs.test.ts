@@ -32,7 +32,7 @@ test('two peers on levels with mirrored actions do not undo what the other has l
   } as const
   const scores: number[] = []
   for (const seed of [1, 2, 3, 4, 5, 6]) scores.push((await measureWorth({ ...run, seed })).figures.score!)
-  // They score about 0.65, and about 0.4 if they clip against the caught-up policy.
+  // They score about 0.65, and about 0.4 if the clip range does not bound the other's move.
   assert.ok(mean(scores) > 0.52, String(scores))
 })
 

@@ -89,13 +89,8 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
 
   // Peers would all correct the same error, and overshoot.
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
-  // A peer's updates would undo the others' move.
-  'no-caught-up-anchor': {
-    tasks: ['Machine/eight', 'Fishery/eight'],
-    patch: [DIVIDED, 'revalue(parameters, logProbs)', 'revalue(parameters, logProbs.slice())'],
-  },
-  // On another level of the task, the others' move is only a side effect on this peer's states.
-  'no-level-anchor': { tasks: ['Dials/levels'], patch: [DIVIDED, 'if (observed && ', 'if (false && '] },
+  // Within the usual clip range, the others' move would leave a rare action no room to gain.
+  'no-widening': { tasks: ['Machine/eight', 'Fishery/eight'], patch: [DIVIDED, 'return 2 - this.fraction', 'return 1'] },
   // One fragment hides the worth of a stock.
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   // A fragment's own mean advantage is the effect of its actions.

@@ -87,8 +87,6 @@ export interface WrappedVector extends VectorEnvironment {
   readonly faultAccount: FaultAccount | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
-  /** The statistics of normaliseObservations. Null without that wrapper. */
-  readonly observed: RunningMoments | null
   /** Scales stored rewards in place, if normaliseRewards has the option `deferred` and so passes them on unscaled. Otherwise null. */
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
   /** The statistics of normaliseValues, or null without that wrapper. */
@@ -134,7 +132,6 @@ export function wrapVector(
   let faultAccount: FaultAccount | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
-  let observed: RunningMoments | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
   let values: ValueNormaliser | null = null
   let discount: Layer['discount']
@@ -143,7 +140,6 @@ export function wrapVector(
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
     moments.push(...(layer.moments ?? []))
-    if (layer.scaling) observed ??= layer.moments?.[0] ?? null
     values ??= layer.values ?? null
     rawRewards ??= layer.rawRewards ?? null
     held ??= layer.held ?? null
@@ -162,7 +158,6 @@ export function wrapVector(
     screen,
     faultAccount,
     scaling,
-    observed,
     scaleRewards,
     values,
     discount,

@@ -29,7 +29,7 @@ export interface Samples {
   readonly absent?: Uint8Array | null
   /** Log-probabilities of the actions under the policy that the update is clipped against. */
   readonly logProbs: Float32Array
-  /** Importance weights for the policy loss. Null or missing unless older parameters collected the samples (`policyLag`, gossip). */
+  /** Importance weights for the policy loss. Null or missing unless older parameters collected the samples (`policyLag`). */
   readonly weights?: Float32Array | null
   /** The critic's values when the samples were collected. */
   readonly values: Float32Array

@@ -162,9 +162,9 @@ export class Rollout {
     return rollout
   }
 
-  /** Recomputes the values of the completed rollout after `parameters` have changed, and writes its actions' new `logProbs` [rows]. */
-  revalue(parameters: Arena, logProbs: Float32Array): void {
-    this.#complete(parameters, this.finalObservations, logProbs)
+  /** Recomputes the values of the completed rollout after `parameters` have changed. */
+  revalue(parameters: Arena): void {
+    this.#complete(parameters, this.finalObservations, null)
   }
 
   /** The final observations of the completed rollout's truncated episodes, in the order of their rows. */

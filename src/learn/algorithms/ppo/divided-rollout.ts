@@ -10,9 +10,8 @@
  * peer's parameter change.
  */
 import type { Arena } from '../../../engines/engine.ts'
-import type { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
-import type { Episodes } from '../../collect/episodes.ts'
+import type { Rollout } from '../../collect/rollout.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import { ARRIVALS, type Reducing } from '../reducing.ts'
 import type { UpdateStep } from '../update.ts'
@@ -20,9 +19,7 @@ import type { Adaptation } from './adaptation.ts'
 import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
-import { playsOtherLevel } from './other-level.ts'
 import type { PopArt } from './pop-art.ts'
-import { type PpoSamples, weighSamples } from './samples.ts'
 
 /**
  * The critic is trained on earlier rollouts (critic-replay.ts) only if this peer collects at most this fraction of a whole rollout. A
@@ -30,18 +27,12 @@ import { type PpoSamples, weighSamples } from './samples.ts'
  */
 const MOST_REPLAYED_FRACTION = 0.6
 
-/** The largest importance weight of a sample. A larger one would let a few samples decide the update. */
-const MOST_WEIGHT = 3
-
 /** The parts of PPO that a divided rollout reads or changes. */
 export interface Parts {
   readonly settings: Hyperparameters
   readonly adaptation: Adaptation
   readonly parameters: Arena
   readonly update: UpdateStep
-  readonly episodes: Episodes
-  /** The statistics of the observations, or null if they are not normalised. */
-  readonly observed: RunningMoments | null
   /** `critic` and `values` are null if value targets are not normalised. */
   readonly critic: PopArt | null
   readonly values: ValueNormaliser | null
@@ -57,11 +48,18 @@ export class DividedRollout {
   #isReplaying = false
   /** A moving average of the advantages, over about as many of this peer's rollouts as add up to a single learner's rollout. */
   #recentMean = 0
-  /** The log-probabilities of the rollout's actions under the policy that took them. */
-  #ofActor: Float32Array | null = null
 
   constructor(parts: Parts) {
     this.#parts = parts
+  }
+
+  /**
+   * The factor for the clip range, which is 1 for a lone peer and approaches 2 in a large swarm. PPO clips against the collecting policy,
+   * so the range bounds the move of the whole swarm. The others have used up a part of it before this peer learns, and within the usual
+   * range a rare action could hardly gain.
+   */
+  get widening(): number {
+    return 2 - this.fraction
   }
 
   /**
@@ -86,21 +84,14 @@ export class DividedRollout {
   }
 
   /**
-   * Applies the other peers' changes that arrived while the rollout was collected, and recomputes its values and log-probabilities.
-   * Otherwise every peer would correct the same error, and the sum of their corrections would overshoot. PPO then clips against this
-   * caught-up policy. Clipping against the collecting policy would pull the others' move back, and the swarm would oscillate.
-   *
-   * Peers on other levels know nothing about this peer's states, so their move there is only a side effect, which should be pulled back.
-   * PPO then clips against the collecting policy.
+   * Applies the other peers' changes that arrived while the rollout was collected, and recomputes its values. Otherwise every peer would
+   * correct the same error, and the sum of their corrections would overshoot.
    */
-  *catchUp({ rollout, samples: { logProbs } }: PpoSamples, hasShards: boolean): Reducing<void> {
-    const { critic, parameters, observed, episodes } = this.#parts
+  *catchUp(rollout: Rollout, hasShards: boolean): Reducing<void> {
+    const { critic, parameters } = this.#parts
     const taking = this.#takeArrivals(hasShards)
     yield* critic?.follow(taking) ?? taking
-    // Without a policy lag, `logProbs` are still the actor's.
-    this.#ofActor = rollout.currentLogProbs ? rollout.logProbs : logProbs.slice()
-    rollout.revalue(parameters, logProbs)
-    if (observed && playsOtherLevel(observed.own(), observed.others(), episodes.finished)) logProbs.set(this.#ofActor!)
+    rollout.revalue(parameters)
     if (this.#isReplaying) this.#replay!.keep(rollout, critic!.units.centre, this.fraction)
   }
 
@@ -129,13 +120,9 @@ export class DividedRollout {
     return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
-  /**
-   * Weights the samples by the caught-up policy's probability over the collecting one's, and computes the value targets of this peer's
-   * recent rollouts (critic-replay.ts). Call this before the iteration's updates.
-   */
-  estimate(buffers: PpoSamples): void {
+  /** Computes the value targets of this peer's recent rollouts (critic-replay.ts). Call this before the iteration's updates. */
+  estimate(): void {
     const { parameters, adaptation, values } = this.#parts
-    weighSamples(buffers, this.#ofActor, MOST_WEIGHT)
     if (this.#isReplaying) this.#replay!.estimate(parameters, adaptation.lambda, values!.units())
   }
 

@@ -100,13 +100,13 @@ export class Epochs {
     this.coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
 
-  /** Sets the loss's coefficients for an iteration that begins after `steps` environment steps. */
-  schedule(steps: number): void {
+  /** Sets the loss's coefficients for an iteration that begins after `steps` environment steps. `widening` multiplies the clip range. */
+  schedule(steps: number, widening: number): void {
     const { adaptation, update } = this.#learning
     const { clipRange, finalClipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier, explorationSteps } = this.#settings
     this.warmth = adaptation.warmth(steps)
     Object.assign(this.coefficients, {
-      clipRange: linearSchedule(clipRange, finalClipRange, this.#horizonSteps, update.scheduleSteps),
+      clipRange: widening * linearSchedule(clipRange, finalClipRange, this.#horizonSteps, update.scheduleSteps),
       valueClipRange,
       valueCoefficient,
       entropyCoefficient,

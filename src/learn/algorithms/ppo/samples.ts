@@ -33,7 +33,6 @@ export interface Spread extends Dealing {
   readonly normalise: boolean
 }
 
-/** `isDivided` is true if other peers change the policy during the rollout. */
 export function samplesOf(
   rollout: Rollout,
   batchSize: number,
@@ -41,13 +40,12 @@ export function samplesOf(
   random: SeededRandom,
   network: Reader,
   spread?: Spread,
-  isDivided = false,
 ): PpoSamples {
   const { rows, observations, seen, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
     ...{ observations, seen, actions, masks, absent, memory, values },
     logProbs: rollout.currentLogProbs ?? logProbs ?? new Float32Array(rows),
-    weights: rollout.currentLogProbs || isDivided ? new Float32Array(rows) : null,
+    weights: rollout.currentLogProbs && new Float32Array(rows),
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),
     tails: adaptiveLambda ? new Float32Array(rows) : null,
@@ -68,14 +66,14 @@ export function normalises(setting: Hyperparameters['normaliseAdvantages'], samp
 
 /**
  * Sets the weights of the decoupled loss, which corrects for a rollout that older parameters collected. PPO then clips against the policy
- * at the start of the update, and weights each sample by that policy's probability over the actor's, up to `most`. `ofActor` are the
- * actor's log-probabilities. [Hilton et al. 2021, arXiv 2110.00641]
+ * at the start of the update, and weights each sample by that policy's probability over the actor's.
+ * [Hilton et al. 2021, arXiv 2110.00641]
  */
-export function weighSamples({ rollout, samples }: PpoSamples, ofActor = rollout.logProbs, most = Number.POSITIVE_INFINITY): void {
+export function weighSamples({ rollout, samples }: PpoSamples): void {
   const { logProbs, weights, tails } = samples
   if (!weights) return
   for (let i = 0; i < weights.length; i++) {
-    weights[i] = Math.min(most, exp(logProbs[i]! - ofActor![i]!))
+    weights[i] = exp(logProbs[i]! - rollout.logProbs![i]!)
     if (tails) tails[i]! *= weights[i]!
   }
 }
