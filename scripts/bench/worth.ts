@@ -6,6 +6,7 @@
  *
  * `--tasks public` runs the other half: 15 environments that other people wrote (worth/public-tasks.ts), which need a python3 with
  * public/requirements.txt. A search uses `--tasks searched`, which leaves out their held-out third. `--tasks small,public` runs both halves.
+ * `--tasks cameras` runs two tasks that are seen through a camera (small/cameras.ts).
  *
  * N asynchronous simulated peers make S steps each. They are worth the multiple of S that one peer needs for the same greedy return.
  * `--steps` is 8 S. A seed also draws each task's pace, link, and whether the run has a budget (worth/conditions.ts). With
@@ -40,6 +41,7 @@ import { inCheckout } from './measures/command.ts'
 import { mean, median } from './runner/statistics.ts'
 import type { Result, Row, Study } from './runner/study.ts'
 import { ABLATIONS } from './small/ablations.ts'
+import { CAMERAS } from './small/cameras.ts'
 import { patchedSources } from './small/patched.ts'
 import { SMALL } from './small/tasks.ts'
 import { conditionsOf, PLAIN } from './worth/conditions.ts'
@@ -73,12 +75,14 @@ const ZOO_ENTRY = {
   policy_kwargs: 'dict(log_std_init=-2, ortho_init=False, activation_fn=nn.ReLU, net_arch=dict(pi=[256, 256], vf=[256, 256]))',
 }
 
+const SCORED = { ...SMALL, ...CAMERAS }
 const HELD_OUT = Object.keys(PUBLIC).filter((task) => PUBLIC[task]!.isHeldOut)
 const SEARCHED = Object.keys(PUBLIC).filter((task) => !HELD_OUT.includes(task))
 
 /** The sets of tasks that get a table each. */
 const PARTS: Readonly<Record<string, (task: string) => boolean>> = {
-  'The small tasks': (task) => !(task in PUBLIC),
+  'The small tasks': (task) => !(task in PUBLIC || task in CAMERAS),
+  'The tasks with a camera': (task) => task in CAMERAS,
   'The public half': (task) => task in PUBLIC,
   'Its held-out third': (task) => HELD_OUT.includes(task),
 }
@@ -93,14 +97,14 @@ export const study: Study<WorthRun> = {
     Breakout: { env: inCheckout('scripts/bench/tasks/breakout.ts'), steps: 320_000 },
     LunarLander: { env: 'gym:LunarLander-v3', steps: 320_000, flags: { preset: 'modern' } },
     'Advertising-long': { env: 'Advertising', steps: 320_000 },
-    ...Object.fromEntries(Object.entries(SMALL).map(([env, { thousands }]) => [env, { env, steps: 1_000 * thousands }])),
+    ...Object.fromEntries(Object.entries(SCORED).map(([env, { thousands }]) => [env, { env, steps: 1_000 * thousands }])),
     ...Object.fromEntries(Object.entries(PUBLIC).map(([env, { steps }]) => [env, { env, steps }])),
     ...Object.fromEntries(WIDE.map((env) => [`${env}-256`, { env, steps: 24_000, flags: { 'set.layers': '256,256' } }])),
     'HalfCheetah-zoo': { env: 'gym:HalfCheetah-v5', steps: 128_000, episodes: 8, flags: assigned(ZOO_ENTRY) },
     'LunarLander-preset': { env: 'LunarLander-v3', steps: 240_000 },
   },
   defaultTasks: Object.keys(SMALL),
-  groups: { small: Object.keys(SMALL), public: [...SEARCHED, ...HELD_OUT], searched: SEARCHED },
+  groups: { small: Object.keys(SMALL), cameras: Object.keys(CAMERAS), public: [...SEARCHED, ...HELD_OUT], searched: SEARCHED },
   sides: {
     ...Object.fromEntries(TIMES.map((times) => [`${times}S`, { peers: 1, times }])),
     ...Object.fromEntries(Object.keys(ABLATIONS).map((ablation) => [ablation, { peers: 1, times: 8, ablation }])),

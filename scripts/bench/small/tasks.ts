@@ -1,5 +1,6 @@
 /** The small tasks by kind. About a third of each kind is unseen. */
 import { DESIGNED } from '../tables/tasks.ts'
+import { CAMERAS } from './cameras.ts'
 import { COLLAPSING } from './collapsing.ts'
 import { CONTROL } from './control.ts'
 import { CYCLIC } from './cyclic.ts'
@@ -17,6 +18,7 @@ export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC,
 
 export const TASKS: Readonly<Record<string, SmallTask>> = {
   ...SMALL,
+  ...CAMERAS,
   ...PROBES,
   ...HIDDEN,
   ...COLLAPSING,
