@@ -1,4 +1,4 @@
-/** What SAC takes from the rehearsal: an action history where actions are hidden for some steps, and the useful range of wide actions. */
+/** What SAC fits to an environment: an action history where actions are hidden, the useful range of wide actions, and its first horizon. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { continuous, type Episode, episodic, type Random, readings } from '../../scripts/bench/small/task.ts'
@@ -9,12 +9,14 @@ import { boxSpace } from '../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../src/envs/types.ts'
 import { actionsIn } from '../../src/learn/defaults/history.ts'
 import { inUnitsOf } from '../../src/learn/defaults/inherited-units.ts'
+import { createLearner } from '../../src/learn/learner.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { planTask } from '../../src/learn/task-plan.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import type { NewRun } from '../../src/settings/new-run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { defaultSettings } from '../support/tank.ts'
 
 let made = 0
 
@@ -120,4 +122,17 @@ test('honest bounds give no useful range, and fine-tuning for large actions wide
   assert.deepEqual(Object.keys(tensors), ['logStd/bias'])
   assert.ok(Math.abs(tensors['logStd/bias']!.data[0]!) < 1e-6)
   assert.deepEqual(inUnitsOf(weights, ofNarrow!, undefined), weights)
+})
+
+test("SAC's horizon begins at a third of the mean episode length, within 25 steps and the full horizon", async () => {
+  const horizonWith = async (maxEpisodeSteps: number) => {
+    const id = `Toy/Sac${++made}`
+    registerEnv(id, { make: episodic(readings(1), continuous(1), pipe(0)), maxEpisodeSteps })
+    const learner = await createLearner(defaultSettings('sac', { id, options: {} }, 1e9, { gammaWarmupSteps: 1e9 }))
+    while (learner.steps <= 1_800) learner.update()
+    const gamma = learner.progress(false, null).statistics['train/gamma']!
+    learner.dispose()
+    return Math.round(1 / (1 - gamma))
+  }
+  assert.deepEqual([await horizonWith(30), await horizonWith(300), await horizonWith(5_000)], [25, 100, 333])
 })

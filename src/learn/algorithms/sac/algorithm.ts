@@ -37,8 +37,11 @@ import { SHIFTED_SHARE, shiftImages } from './shifts.ts'
 
 const CRITICS = ['q1', 'q2'] as const
 
-/** The horizon at which gamma's warm-up begins, in steps. */
-const FIRST_HORIZON = 25
+/**
+ * Gamma's warm-up begins at a horizon of this `share` of the mean episode length, and of at least `leastSteps`. With a shorter one, a
+ * policy takes gains that spoil the rest of its episode: HalfCheetah lunges, falls on its back, and learns to crawl there.
+ */
+const FIRST_HORIZON = { share: 1 / 3, leastSteps: 25 }
 
 export class SAC extends OffPolicy<Hyperparameters> {
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
@@ -156,7 +159,9 @@ export class SAC extends OffPolicy<Hyperparameters> {
   #gammaAfter(steps: number): number {
     const { gamma, gammaWarmupSteps } = this.settings
     if (gammaWarmupSteps === 0) return gamma
-    return warmedGamma(gamma, FIRST_HORIZON, Math.max(steps / gammaWarmupSteps, this.update.scheduleSteps / this.#horizonSteps))
+    const meanLength = this.episodes.steps / Math.max(1, this.episodes.finished)
+    const firstHorizon = Math.max(FIRST_HORIZON.leastSteps, FIRST_HORIZON.share * meanLength)
+    return warmedGamma(gamma, firstHorizon, Math.max(steps / gammaWarmupSteps, this.update.scheduleSteps / this.#horizonSteps))
   }
 
   /** Makes one update. With `criticsOnly`, the temperature and the actor, with the encoder that it acts by, get no gradient. */
