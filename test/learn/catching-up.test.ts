@@ -77,6 +77,12 @@ test('the clip range widens with the share of the rollout that others collect', 
   assertClose([await rangeOf(2, ['clipRange=0.1'])], [0.15])
 })
 
+test("an update that leads back from the others' move counts as a move for the adaptive rate", async () => {
+  const statistics = await afterMove(2, 8, ['epochs=8'])
+  // The policy's rate begins at a quarter of the critic's.
+  assert.ok(statistics['train/policy_learning_rate']! < 0.25 * statistics['train/learning_rate']!)
+})
+
 test("all shards learn on from the leader's arrivals, and count no sample twice", async () => {
   const { cores, iterate } = await inlineShards(inShards(settingsOfFlags(SMALL_RUNS['the adaptive PPO']), 2), DIVISION)
   const leader = cores[0]!
