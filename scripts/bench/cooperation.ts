@@ -41,7 +41,7 @@ export const study: Study<RaceRun> = {
       const alone = rows.find(({ task, side }) => task === row.task && side === 'one')?.results
       return alone ? { ...row, alone } : []
     })
-    const columns = ['task', 'side', 'threshold', 'seconds of one peer', 'seconds', 'times sooner']
+    const columns = ['task', 'side', 'threshold', 'seconds of one peer', 'seconds', 'times sooner', 'with start-up']
     return {
       text: markdownTable(columns, races.filter(({ side }) => side !== 'one').flatMap(linesOf)),
       picture: {
@@ -67,9 +67,17 @@ function linesOf({ task, side, results, alone }: Race): string[][] {
   return SHARES.map((share) => {
     const threshold = sustainedAfter(share, alone)
     const [ofOne, ofSide] = [alone.map((run) => secondsTo(threshold, run)), results.map((run) => secondsTo(threshold, run))]
-    const timesSooner = Number.isFinite(median(ofSide)) ? short(median(ofOne) / median(ofSide)) : ''
-    return [task, side, short(threshold), spreadOf(ofOne), spreadOf(ofSide), timesSooner]
+    const withStart = timesSooner(withStartUp(ofOne, alone), withStartUp(ofSide, results))
+    return [task, side, short(threshold), spreadOf(ofOne), spreadOf(ofSide), timesSooner(ofOne, ofSide), withStart]
   })
+}
+
+function withStartUp(seconds: readonly number[], runs: readonly Result[]): number[] {
+  return seconds.map((training, i) => training + runs[i]!.figures.startSeconds!)
+}
+
+function timesSooner(ofOne: readonly number[], ofSide: readonly number[]): string {
+  return Number.isFinite(median(ofSide)) ? short(median(ofOne) / median(ofSide)) : ''
 }
 
 function spreadOf(seconds: readonly number[]): string {
