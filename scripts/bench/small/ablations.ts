@@ -96,9 +96,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   // One fragment hides the worth of a stock.
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   // A fragment's own mean advantage is the effect of its actions.
-  'no-recent-mean': { tasks: ['Pendulum/eight', 'Dials/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
-  // One peer's visit to a rare goal does not teach the swarm the way.
-  'no-lost-goal': { tasks: ['Cliff/eight'], patch: [DIVIDED, 'return reward < 0 &&', 'return false &&'] },
+  'no-recent-mean': { tasks: ['Battery/eight', 'Late/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
   // A fragment would be centred on its own rewards.
   'no-reweighting': { tasks: ['Advertising/eight'], patch: ['learn/learner-core.ts', 'of critic.normalisers)', 'of [])'] },
   // The swarm needs as many iterations as one learner.

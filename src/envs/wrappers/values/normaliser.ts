@@ -28,13 +28,9 @@ export class ValueNormaliser {
     return !isCentred(this.moments[0].all())
   }
 
-  /** The share of all peers' recent steps that terminated an episode. */
-  get terminatedShare(): number {
-    return this.moments[0].all().mean[STEP.terminated]!
-  }
-
+  /** Whether any of all peers' recent steps terminated an episode. */
   get hasTerminated(): boolean {
-    return this.terminatedShare > 0
+    return this.moments[0].all().mean[STEP.terminated]! > 0
   }
 
   /**

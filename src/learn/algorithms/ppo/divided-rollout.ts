@@ -18,7 +18,6 @@ import type { UpdateStep } from '../update.ts'
 import type { Adaptation } from './adaptation.ts'
 import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
-import { RARE } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
 
 /**
@@ -109,15 +108,6 @@ export class DividedRollout {
     this.#recentMean += this.fraction * (sum / count - this.#recentMean)
     const mean = this.#recentMean
     return [count, count * mean, squares + 2 * mean * (count * mean - sum)]
-  }
-
-  /**
-   * Whether the policy should be treated as not having found the goal yet. That is so if the step `reward` is negative and fewer than one
-   * in `RARE.stepsApart` steps terminates. One peer may reach the goal once by chance, without the swarm learning how to get there.
-   */
-  hasLostGoal(reward: number): boolean {
-    const { values } = this.#parts
-    return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
   /** Computes the value targets of this peer's recent rollouts (critic-replay.ts). Call this before the iteration's updates. */

@@ -27,7 +27,7 @@ const CREDIT_DECAY = 0.8
  * Rewards count as rare while at least `failedShare` of the episodes have the lowest return, and an episode with a higher return comes on
  * average at most once in `stepsApart` steps.
  */
-export const RARE = { failedShare: 0.5, stepsApart: 1_000 }
+const RARE = { failedShare: 0.5, stepsApart: 1_000 }
 
 /** The rarity of rewards: 1 while no episode has exceeded the lowest return, falling to 0 when rewards are no longer rare. */
 export function rarityOfRewards({ shareOfLowest, lengthMean }: Pick<Episodes, 'shareOfLowest' | 'lengthMean'>): number {
