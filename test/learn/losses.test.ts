@@ -12,7 +12,6 @@ import {
   clippedValueLoss,
   policyGradientLoss,
   type SurrogateStatistics,
-  truncateRatios,
   valueLoss,
 } from '../../src/learn/maths/losses.ts'
 import { linearSchedule } from '../../src/learn/maths/schedules.ts'
@@ -64,14 +63,6 @@ test('clipped surrogate loss of the reference', () => {
   )
   assertClose([statistics.loss], [0.19333333])
   assertClose(dLogProbs, [0.3 / 3, 0.2 / 3, 0])
-})
-
-test('a truncated ratio weights its sample by at most the bound', () => {
-  const [logProbs, old, dLogProbs] = [Float32Array.of(0.5, 1.25, 4, 4).map(Math.log), new Float32Array(4), new Float32Array(4)]
-  clippedSurrogateLoss(logProbs, old, Float32Array.of(4, -4, -4, 4), 0.4, dLogProbs, { loss: 0, approximateKl: 0, clipFraction: 0 })
-  assertClose(dLogProbs, [-0.5, 1.25, 4, 0])
-  truncateRatios(logProbs, old, 1.4, dLogProbs)
-  assertClose(dLogProbs, [-0.5, 1.25, 1.4, 0])
 })
 
 test('value losses by hand', () => {

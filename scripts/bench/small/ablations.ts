@@ -91,8 +91,6 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
   // Within the usual clip range, the others' move would leave a rare action no room to gain.
   'no-widening': { tasks: ['Machine/eight', 'Fishery/eight'], patch: [DIVIDED, 'return 2 - this.fraction', 'return 1'] },
-  // Noise would make a rare action die out.
-  'no-truncation': { tasks: ['Fleet/eight', 'Unicycle/eight'], patch: [`${PPO}/epochs.ts`, 'widening > 1 ?', 'false ?'] },
   // One fragment hides the worth of a stock.
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   // A fragment's own mean advantage is the effect of its actions.

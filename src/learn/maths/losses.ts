@@ -4,7 +4,6 @@
  * network's outputs. A wrong length throws the GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
-import { exp, log } from '../../util/maths.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /**
@@ -61,19 +60,6 @@ export function clippedSurrogateLoss(
   statistics.loss = space.double(sums) / n
   statistics.approximateKl = space.double(sums + 8) / n
   statistics.clipFraction = space.double(sums + 16) / n
-}
-
-/**
- * Scales the gradient of `clippedSurrogateLoss`, so that no sample is weighted by a ratio above `most`. The clip leaves the ratio of a
- * negative advantage unbounded. Where many ratios are far from 1, an action that has gained would thus be pushed down harder than one that
- * has lost is pushed up, and noise alone would make rare actions die out. All arrays [n].
- */
-export function truncateRatios(logProbs: Float32Array, oldLogProbs: Float32Array, most: number, dLogProbs: Float32Array): void {
-  const logMost = log(most)
-  for (let i = 0; i < logProbs.length; i++) {
-    const excess = logProbs[i]! - oldLogProbs[i]! - logMost
-    if (excess > 0) dLogProbs[i]! *= exp(-excess)
-  }
 }
 
 /**

@@ -100,18 +100,13 @@ export class Epochs {
     this.coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
 
-  /**
-   * Sets the loss's coefficients for an iteration that begins after `steps` environment steps. `widening` multiplies the clip range. It is
-   * above 1 if other learners move the policy too, and the range then also bounds the weight of a sample.
-   */
+  /** Sets the loss's coefficients for an iteration that begins after `steps` environment steps. `widening` multiplies the clip range. */
   schedule(steps: number, widening: number): void {
     const { adaptation, update } = this.#learning
     const { clipRange, finalClipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier, explorationSteps } = this.#settings
     this.warmth = adaptation.warmth(steps)
-    const range = widening * linearSchedule(clipRange, finalClipRange, this.#horizonSteps, update.scheduleSteps)
     Object.assign(this.coefficients, {
-      clipRange: range,
-      mostRatio: widening > 1 ? 1 + range : undefined,
+      clipRange: widening * linearSchedule(clipRange, finalClipRange, this.#horizonSteps, update.scheduleSteps),
       valueClipRange,
       valueCoefficient,
       entropyCoefficient,

@@ -5,7 +5,7 @@
  */
 
 import type { EngineNetwork } from '../../../engines/engine.ts'
-import { clippedSurrogateLoss, clippedValueLoss, type SurrogateStatistics, truncateRatios, valueLoss } from '../../maths/losses.ts'
+import { clippedSurrogateLoss, clippedValueLoss, type SurrogateStatistics, valueLoss } from '../../maths/losses.ts'
 import { type Outputs, type PolicyHead, Scratch } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 import { PresentRows } from '../present-rows.ts'
@@ -13,8 +13,6 @@ import { PresentRows } from '../present-rows.ts'
 export interface PpoCoefficients {
   /** Epsilon of the clipped surrogate. */
   clipRange: number
-  /** The largest probability ratio by which a sample's gradient is weighted. It enters the gradient but not the reported loss. */
-  mostRatio?: number | undefined
   /** The clip range for the change of a value from the old one, or null for no clipping. */
   readonly valueClipRange: number | null
   readonly valueCoefficient: number
@@ -70,7 +68,7 @@ export class PpoLoss {
   }
 
   #evaluate(outputs: Outputs, policy: PolicyHead, batch: Scored, coefficients: PpoCoefficients): PpoTerms {
-    const { clipRange, mostRatio, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier = 0 } = coefficients
+    const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier = 0 } = coefficients
     const { actions, logProbs: oldLogProbs, values: oldValues, advantages, returns } = batch
     const rows = oldLogProbs.length
     const logProbs = this.#logProbs.first(rows)
@@ -81,7 +79,6 @@ export class PpoLoss {
 
     terms.entropy = policy.evaluate(actions, logProbs)
     clippedSurrogateLoss(logProbs, oldLogProbs, advantages, clipRange, dLogProbs, terms.surrogate)
-    if (mostRatio !== undefined) truncateRatios(logProbs, oldLogProbs, mostRatio, dLogProbs)
     terms.valueLoss =
       valueClipRange === null
         ? valueLoss(values, returns, valueCoefficient, dValues)
