@@ -97,7 +97,7 @@ function copyMask(into: Uint8Array | undefined, mask: Uint8Array | null): void {
 /** The error for an attempt to play episodes in an environment that the user's program steps. */
 export function notPlayable(): GrapevineError {
   const message = 'This environment is stepped by the program itself, so no episodes can be played in it here.'
-  return new GrapevineError('driven', 'local', message)
+  return new GrapevineError('driven', 'local', message, { isFinal: true })
 }
 
 /** Steps that the program has sent and the learner has not yet taken. */
