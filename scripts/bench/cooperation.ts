@@ -27,7 +27,7 @@ const LABELS: Readonly<Record<string, string>> = { one: 'one peer', gossip: 'fou
 
 export const study: Study<RaceRun> = {
   setup: {
-    ...{ algo: 'ppo', env: inCheckout('scripts/bench/tasks/slowed.py'), peers: 4, steps: 32_000, evalEvery: 256, episodes: 8 },
+    ...{ algo: 'ppo', env: inCheckout('scripts/bench/tasks/slowed.py'), peers: 4, steps: 32_000, evalEvery: 256, episodes: 4 },
     ...{ times: SWARM_STEPS, flags: { 'set.maxStepsPerSecond': '100', 'set.env.processes': '1' } },
   },
   tasks: Object.fromEntries(Object.entries(TASKS).map(([task, name]) => [task, { flags: { 'set.env.name': name } }])),

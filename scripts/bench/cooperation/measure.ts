@@ -21,8 +21,9 @@ const LOOK_MS = 1_000
 /** About the milliseconds of a robot's step without any added wait. They only space the evaluations alike on unequal machines. */
 const OWN_STEP_MS = 0.3
 
-/** The nice value of peers that train. Other runs then start and evaluate only in the time that these peers leave. */
+/** Runs at the same time get the CPU in this order: peers that train, peers that start, and evaluations. */
 const TRAINING_NICE = -15
+const EVALUATING_NICE = 19
 
 /** The evaluations in the final return. */
 const LAST_EVALUATIONS = 8
@@ -66,6 +67,7 @@ export async function measureRace(run: RaceRun): Promise<Result> {
       ),
     { roundTripMs },
   )
+  setPriority(EVALUATING_NICE)
   const options = Object.entries(run.flags).filter(([name]) => name === 'set.env.name')
   const cell = cellOf({ ...run, env: run.evaluatedEnv ?? run.env, flags: Object.fromEntries(options), greedy: true, whole: true })
   const evaluate = await evaluatorFor(await planHere(cell), cell)
