@@ -54,6 +54,9 @@ const BY_URL = ['engines/wasm/kernels/helper', 'engines/webgpu/device-thread', '
 /** One module by itself: a launcher sends it to hosts that have no file of the package yet. */
 const AGENT = 'launch/host/agent'
 
+/** A CommonJS file that is loaded by its path, and only for TypeScript that Node cannot run. */
+export const TRANSLATOR = 'platform/node/modules/translator.cjs'
+
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'
 
@@ -97,6 +100,7 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     format: 'cjs',
     outfile: join(lib, `${AGENT}.cjs`),
   })
+  const translator = await bundled({ entryPoints: [join(src, TRANSLATOR)], format: 'cjs', outfile: join(lib, TRANSLATOR) })
   // The bundle lies in shared/, because it contains LOCATOR.
   const bridge = await bundled({
     entryPoints: [join(src, THREAD_ENTRIES, `${BRIDGE_THREAD}.ts`)],
@@ -107,13 +111,14 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     plugins: [pureCatalogue],
   })
   write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)
-  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles]) write(path, text)
+  const apart = [tfjs, agent, translator, bridge]
+  for (const { path, text } of apart.flatMap((one) => one.outputFiles)) write(path, text)
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
   const plots = relative(root, dirname(require.resolve('uplot/package.json')))
   const ofTab: string[] = JSON.parse(readFileSync(join(root, TAB_LIBRARIES), 'utf8'))
-  return librariesIn([...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders), ...ofTab, plots])
+  return librariesIn([...[metafile, ...apart.map((one) => one.metafile)].flatMap(libraryFolders), ...ofTab, plots])
 }
 
 function bundled(options: BuildOptions) {

@@ -14,7 +14,7 @@ import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { OLDEST_NODE } from '../src/launch/limits.ts'
 import { BUILT_FROM, sourcesId } from '../src/launch/package.ts'
-import { bundle } from './build-bundle.ts'
+import { bundle, TRANSLATOR } from './build-bundle.ts'
 import { declarationOf, librariesIn, licences, TAB_LIBRARIES, writeLibraryManifests } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -47,6 +47,7 @@ writeFileSync(join(out, 'lib/LICENSES'), licences([...libraries, ...librariesIn(
 // Data files: everything in src that is neither bundled, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = [
   TAB_LIBRARIES,
+  `src/${TRANSLATOR}`,
   'src/python',
   'src/engines/wasm/kernels/assembly',
   'src/engines/wasm/kernels/native',

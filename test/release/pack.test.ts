@@ -51,8 +51,8 @@ const installed = join(fromTarball, 'node_modules/grapevine-rl')
 const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
-/** All that the package itself puts on the disk. From a git URL, npm adds the libraries' sources, which `repository` leaves out. */
-const MAX_INSTALLED_BYTES = 13_600_000
+/** All that the package itself puts on the disk, of which amaro takes 3 MB. From a git URL, npm adds the libraries' sources, which `repository` leaves out. */
+const MAX_INSTALLED_BYTES = 16_600_000
 /** The optional package that holds Dawn (138 MB), and those that it depends on. They come on top of MAX_INSTALLED_BYTES. */
 const DAWN_PACKAGES = ['webgpu', '@webgpu', 'debug', 'ms']
 /** For a machine of two cores with much else to do. */

@@ -4,8 +4,8 @@ import { builtFolder } from '../../src/launch/package.ts'
 
 process.env.GRAPEVINE_TEST_BUILD ??= await builtFolder()
 
-/** The most that the tarball may grow to, in bytes. It needs no other package; Dawn is optional. */
-export const MAX_PACKED_BYTES = 3_500_000
+/** The most that the tarball may grow to, in bytes, of which amaro takes 1.2 MB. It needs no other package; Dawn is optional. */
+export const MAX_PACKED_BYTES = 4_700_000
 
 export const BUILD = process.env.GRAPEVINE_TEST_BUILD
 export const BUILT_LAUNCHER = join(BUILD, 'lib/cli/grapevine.cjs')

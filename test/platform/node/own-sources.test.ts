@@ -8,7 +8,7 @@ import { isSameVersion } from '../../../src/envs/files/upgrade-versions.ts'
 import { makeEnv } from '../../../src/envs/registry.ts'
 import { subpathImportsOf } from '../../../src/launch/subpath-imports.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
-import { importFault, packagesOf } from '../../../src/platform/node/modules/sources.ts'
+import { importFault, importOwn, packagesOf } from '../../../src/platform/node/modules/sources.ts'
 import { lineLimit, PRINTED_LINES_PER_SECOND } from '../../../src/util/prints.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
 
@@ -65,12 +65,27 @@ test('an import that is only spread is kept', async (context) => {
   assert.equal((await rewardOf(file)).reward, 7)
 })
 
-test('enums and parameter properties load, and a namespace is refused with its line', async (context) => {
-  assert.equal((await rewardOf(write(context, { 'newest.ts': classOf('this.bonus') }))).reward, 3)
-  const spaced = write(context, { 'spaced.ts': `${classOf('1')}namespace Rules { export const size = 1 }` })
-  await assert.rejects(loadOwnModule(spaced), {
+test('enums, namespaces and parameter properties mean what they do for tsc', async (context) => {
+  const programs = [
+    ['this.bonus', '', 3],
+    ['Order.old.length', "enum Order { new = 'a new order', old = 'an old order' }", 12],
+    ['Order.old', 'const QUOTES = /["`]/\nenum Order { fresh, old }', 1],
+    ['Bits.Both', 'enum Bits { One = 1, Two = One << 1 }\nenum Bits { Both = One | Two }', 3],
+    ['Rules.size', 'namespace Rules { export const size = 4 }', 4],
+  ] as const
+  for (const [reward, before, expected] of programs)
+    assert.equal((await rewardOf(write(context, { 'task.ts': classOf(reward, before) }))).reward, expected, before)
+})
+
+test('an exception and a syntax error have the lines of the file', async (context) => {
+  const throwing = write(context, { 'throwing.ts': classOf('fail()', "const fail = () => { throw new Error('no prize') }") })
+  const { exported } = await importOwn(throwing)
+  assert.throws(() => new (exported.default as new () => { step(action: number): void })().step(1), {
+    stack: /throwing\.ts:1:.*\n.*throwing\.ts:8:/,
+  })
+  await assert.rejects(loadOwnModule(write(context, { 'broken.ts': `${classOf('1')}const size: = 1` })), {
     code: 'environment_module',
-    message: /namespace.*write it without that" \(spaced\.ts, line 10\)/,
+    message: /Unexpected token.*\(broken\.ts, line 10\)/,
   })
 })
 

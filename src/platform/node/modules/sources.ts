@@ -1,17 +1,16 @@
 /**
- * Loads custom modules the way people write them: TypeScript with enums and parameter properties, types imported without `type`, paths
+ * Loads custom modules the way people write them: TypeScript with enums and namespaces, types imported without `type`, paths
  * without an extension, and ES modules in a folder whose package.json says CommonJS. As with TypeScript's compiler, an import whose names
  * are all unused is dropped. This file also reports which files a module consists of. Its Node hooks affect only custom modules and the
  * files that they import by path.
  */
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import nodeModule from 'node:module'
+import nodeModule, { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { messageOf } from '../../../util/errors.ts'
 import { ownFile } from '../../../util/own-files.ts'
-import { lowered } from './lowered.ts'
 
 /** For each custom file loaded in this thread, the files (as URLs) and the packages that it imports. */
 const imports = new Map<string, { readonly files: Set<string>; readonly packages: Set<string> }>()
@@ -20,11 +19,17 @@ const imports = new Map<string, { readonly files: Set<string>; readonly packages
 const grapevine = ownFile('./').href
 
 /**
- * The key, in the threads' environment data, of a cache that maps TypeScript source text to the JavaScript made from it. New threads
+ * The key, in the threads' environment data, of a cache that maps a TypeScript file's URL and text to the JavaScript made from it. New threads
  * inherit the cache, because each thread would otherwise take a tenth of a second to load Node's type stripper.
  */
 const CONVERTED = 'grapevine: converted sources'
-const converted = (getEnvironmentData(CONVERTED) ?? new Map()) as Map<string, string>
+const converted = (getEnvironmentData(CONVERTED) ?? new Map()) as Map<string, Converted>
+
+interface Converted {
+  readonly code: string
+  /** The source map, if the lines of `code` are not those of the file. */
+  readonly map?: string | undefined
+}
 
 /** Matches `import(...)` and `require(...)` of a relative path, which may not have run yet. ANY_IMPORT also matches static imports. */
 const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
@@ -65,11 +70,19 @@ export function modulesOf(file: string): readonly string[] {
     if (!/\.[cm]?[jt]s$/.test(url)) continue
     const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
     for (const [, specifier] of source.matchAll(imports.has(url) ? LATER_IMPORT : ANY_IMPORT)) {
-      const path = fileURLToPath(new URL(completedSpecifier(specifier!, url), url))
-      if (statSync(path, { throwIfNoEntry: false })?.isFile() && !isGrapevines(path)) modules.add(urlOf(path))
+      const path = importedFile(specifier!, fileURLToPath(url))
+      if (path !== null) modules.add(urlOf(path))
     }
   }
   return [...modules].map((url) => fileURLToPath(url))
+}
+
+/** The user's file that the file `importer` names by a relative `specifier`, or null if there is none. */
+export function importedFile(specifier: string, importer: string): string | null {
+  if (!specifier.startsWith('.')) return null
+  const { href } = pathToFileURL(importer)
+  const path = fileURLToPath(new URL(completedSpecifier(specifier, href), href))
+  return statSync(path, { throwIfNoEntry: false })?.isFile() && !isGrapevines(path) ? path : null
 }
 
 /** Whether `path` is one of Grapevine's own files. */
@@ -133,20 +146,14 @@ function completedSpecifier(specifier: string, importer: string): string {
   return ending === undefined ? specifier : bare + ending
 }
 
-/**
- * Converts TypeScript to JavaScript. By default Node only strips types. Constructs that generate code, such as enums, need Node's transform
- * mode, or `lowered` from Node 26 on.
- */
+/** Converts TypeScript to JavaScript whose tracebacks show the lines of the file. */
 function withoutTypes(source: string, url: string): string {
-  try {
-    const code = converted.get(source) ?? withoutUnused(quietly(() => stripped(source)))
-    setEnvironmentData(CONVERTED, converted.set(source, code))
-    return code
-  } catch (error) {
-    // Node's stack begins with only the line number, such as ":3", so add the file.
-    if (error instanceof SyntaxError && error.stack?.startsWith(':')) error.stack = url + error.stack
-    throw error
-  }
+  const key = `${url}\n${source}`
+  const { code, map } = converted.get(key) ?? translated(source, url)
+  setEnvironmentData(CONVERTED, converted.set(key, { code, map }))
+  if (map === undefined) return withoutUnused(code)
+  if (!process.sourceMapsEnabled) nodeModule.setSourceMapsSupport(true)
+  return `${withoutUnused(code)}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`
 }
 
 /** Runs `strip` without Node's warning that stripping types is experimental, which is of no use to our users. */
@@ -160,18 +167,20 @@ export function quietly(strip: () => string): string {
   }
 }
 
-function stripped(source: string): string {
+/** Node only strips types. Constructs that generate code, such as enums, need amaro. */
+function translated(source: string, url: string): Converted {
   try {
-    return nodeModule.stripTypeScriptTypes(source)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX') throw error
+    return { code: quietly(() => nodeModule.stripTypeScriptTypes(source)) }
+  } catch {
+    // A syntax error is reported below.
   }
+  const { transformSync }: typeof import('amaro') = createRequire(ownFile('./'))('./platform/node/modules/translator.cjs')
   try {
-    return nodeModule.stripTypeScriptTypes(lowered(source))
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
-      (error as Error).message += ', the only mode that Node has; write it without that'
-    throw error
+    const transform = { verbatimModuleSyntax: true, nativeClassProperties: true, noEmptyExport: true }
+    return transformSync(source, { mode: 'transform', filename: url, sourceMap: true, transform })
+  } catch (thrown) {
+    const { message, startLine, snippet } = thrown as { message: string; startLine: number; snippet: string }
+    throw Object.assign(new SyntaxError(message), { stack: `${url}:${startLine}\n${snippet}\nSyntaxError: ${message}` })
   }
 }
 
@@ -194,7 +203,7 @@ function withoutUnused(code: string): string {
 }
 
 /** Whether `code` uses the identifier `name`. A name after a single dot is a property and does not count, but a spread (`...name`) does. */
-function isUsed(name: string, code: string): boolean {
+export function isUsed(name: string, code: string): boolean {
   return name !== '' && new RegExp(`(?<![\\w$]|(?<!\\.\\.)\\.)${name.replace(/\$/g, '\\$')}(?![\\w$])`).test(code)
 }
 
