@@ -225,7 +225,7 @@ function vectorOfEpisodes(
   const { limit, rest } = splitLimit(spec, options)
   if (hasVectorForm(spec, options)) {
     if (faults === undefined) return withTeam(spec.makeVector!(count, rest, limit), count)
-    const tell = (message: string) => faults.tell(message)
+    const tell = faults.tell.bind(faults)
     const vector = sourceOf(id).bundled
       ? spec.makeVector!(count, rest, limit, tell)
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)

@@ -392,11 +392,19 @@ export interface VectorEnvironment {
   close(): void
 }
 
+/** What is known of a fault, for code that decides by it. */
+export interface FaultFacts {
+  /** What an instance of this thread threw. */
+  readonly thrown?: unknown
+  /** The deadline that a call has missed, in milliseconds. */
+  readonly silentMs?: number | undefined
+}
+
 /** Receives reports of an environment's faults. `first` is the number that messages give to the vector's first row. */
 export interface FaultTeller {
   readonly first: number
-  /** Reports which environment was recreated, and why. `cause` is what an instance of this thread threw. */
-  tell(message: string, cause?: unknown): void
+  /** Reports which environment was recreated, and why. */
+  tell(message: string, facts?: FaultFacts): void
   /**
    * Reports a reward or observation that was replaced because it lay far outside all earlier values. `finding` continues a sentence whose
    * subject is the environment.
@@ -523,7 +531,7 @@ export interface EnvironmentSpec {
     count: number,
     options: Readonly<Record<string, unknown>>,
     maxEpisodeSteps: number | null,
-    tell?: (message: string) => void,
+    tell?: FaultTeller['tell'],
   ): VectorEnvironment
 }
 

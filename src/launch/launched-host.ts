@@ -13,17 +13,17 @@ import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { folderStorage } from '../platform/node/storage.ts'
-import { type HostRow, hasEnded } from '../ports/hosts.ts'
+import { type Failure, type HostRow, hasEnded, KILLED } from '../ports/hosts.ts'
 import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
 import { messageOf } from '../util/errors.ts'
-import { leavingCodeIn } from '../util/findings/apply.ts'
+import { isLeaving } from '../util/findings/apply.ts'
 import { inTime } from './asking/in-time.ts'
 import type { HostsWatch } from './asking/watch.ts'
 import type { HostAgent, HostNews, Started } from './host/host.ts'
-import { type Admission, WAS_KILLED } from './host/process.ts'
+import type { Admission } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
 import { localLink } from './local-link.ts'
 import type { Setup } from './login.ts'
@@ -205,7 +205,7 @@ export class LaunchedHost {
       this.#report(peers, replaced, staysTunnelled, joining.admission)
       await this.#context.watch?.follow(host, link, this.#leaving.signal)
       await this.#forgetIfIdle()
-      return peers.some((peer) => 'id' in peer || peer.cause === null)
+      return peers.some((peer) => 'id' in peer || peer.failure === null)
     })
   }
 
@@ -229,7 +229,7 @@ export class LaunchedHost {
 
   /** The code of the finding for which this host's peers have left, if any have. */
   get leavingCode(): string | undefined {
-    return this.#peers.map(({ cause }) => leavingCodeIn(cause)).find(Boolean)
+    return this.#peers.map(({ code }) => code).find(isLeaving)
   }
 
   get isConnected(): boolean {
@@ -294,7 +294,7 @@ export class LaunchedHost {
 
   async #connect(signal = new AbortController().signal, setup?: Setup): Promise<Link> {
     const news: HostNews = {
-      ended: (number, cause) => this.#ended(number, cause),
+      ended: (number, failure) => this.#ended(number, failure),
       carry: (connection, base64) => this.#tunnel.take(connection, base64, () => connectTo(this.#launcherAddress)),
     }
     const { folder, ssh } = this.#context
@@ -375,7 +375,8 @@ export class LaunchedHost {
     for (const [i, peer] of peers.entries()) {
       const row = this.#peers[i]!
       if ('id' in peer) row.id = peer.id
-      if (row.state === 'starting') row.state = 'id' in peer ? 'running' : peer.cause === null ? 'stopped' : 'failed'
+      else row.code = peer.failure?.code
+      if (row.state === 'starting') row.state = 'id' in peer ? 'running' : peer.failure === null ? 'stopped' : 'failed'
     }
     const ready = peers.filter((peer) => 'id' in peer)
     const adopted = ready.filter((peer) => peer.adopted).length
@@ -388,26 +389,28 @@ export class LaunchedHost {
       ...(tunnelled ? ['linked through ssh, because neither side can dial the other'] : []),
     ]
     if (ready.length > 0) this.#tell('running', clauses.join(', '))
-    const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
-    if (causes.length === 0) return
+    const failures = peers.flatMap((peer) => ('id' in peer ? [] : (peer.failure ?? [])))
+    if (failures.length === 0) return
+    const { cause, code } = failures[0]!
     const what = adoptsOnly
-      ? `failed: ${causes[0]}; ${this.#restartCommandText} restarts the host`
-      : leavingCodeIn(causes[0])
-        ? `left the run: ${causes[0]}`
-        : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
-    this.#tell('failed', `${plural(causes.length, 'peer')} ${what}`)
+      ? `failed: ${cause}; ${this.#restartCommandText} restarts the host`
+      : isLeaving(code)
+        ? `left the run: ${cause}`
+        : `failed to start: ${withPythonHint(cause, this.#requirements)}`
+    this.#tell('failed', `${plural(failures.length, 'peer')} ${what}`)
   }
 
-  #ended(number: number, cause: string | null): void {
+  #ended(number: number, failure: Failure | null): void {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
+    const { cause = null, code } = failure ?? {}
     peer.state = cause === null ? 'stopped' : 'failed'
-    const who =
-      cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#restartCommandText
+    peer.code = code
+    const who = code === KILLED && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#restartCommandText
     const what =
       cause === null
         ? 'has stopped'
-        : this.isGivenBack || leavingCodeIn(cause)
+        : this.isGivenBack || isLeaving(code)
           ? `failed: ${cause}`
           : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)

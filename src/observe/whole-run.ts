@@ -2,7 +2,7 @@
 import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { RunDescription } from '../ports/ledger.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
-import { leavingCodeIn } from '../util/findings/apply.ts'
+import { isLeaving } from '../util/findings/apply.ts'
 import type { PeerStatus } from './events.ts'
 import { withLines } from './summary-text.ts'
 
@@ -46,14 +46,11 @@ export function runFigures(run: RunDescription): Pick<RunSummary, 'steps' | 'pee
 }
 
 /** A launched peer with what its host says about it. */
-type Launched = Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary'> & {
-  readonly name?: string
-  readonly cause?: string | null | undefined
-}
+type Launched = Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary' | 'code'> & { readonly name?: string }
 
 /** The field of a summary that names the `launched` peers whose environments differ, and the peers that have `reported` that themselves. */
 export function leftOutOf(launched: readonly Launched[], reported: readonly string[] = []): Pick<RunSummary, 'leftOut'> {
-  const ofHosts = launched.flatMap(({ name, state, cause }) => (name && state === 'failed' && leavingCodeIn(cause) ? name : []))
+  const ofHosts = launched.flatMap(({ name, state, code }) => (name && state === 'failed' && isLeaving(code) ? name : []))
   const leftOut = [...new Set([...ofHosts, ...reported])].sort()
   return leftOut.length > 0 ? { leftOut } : {}
 }

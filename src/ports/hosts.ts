@@ -9,8 +9,18 @@ export interface Raised {
   readonly traceback: string | null
 }
 
+/** Why a launched peer failed. */
+export interface Failure {
+  readonly cause: string
+  /** The code of the peer's error, or KILLED. */
+  readonly code?: string | undefined
+}
+
+/** The code of a peer that was killed, as by a reboot, and did not fail by itself. */
+export const KILLED = 'killed'
+
 /** A launched peer, as its host reports it. */
-export interface HostPeer {
+export interface HostPeer extends Pick<Failure, 'code'> {
   readonly name: string
   /** The peer's data folder on the host. */
   readonly folder: string
@@ -43,7 +53,7 @@ export interface HostStatus {
 }
 
 /** One row of the status table that the launching peer shows for the peers that it launched. */
-export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary' | 'givenBack'>> {
+export interface HostRow extends Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary' | 'givenBack' | 'code'>> {
   readonly name: string
   /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null

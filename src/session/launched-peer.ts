@@ -6,10 +6,11 @@
 import type { PeerEvent } from '../observe/events.ts'
 import { terminalSafeLines } from '../observe/format.ts'
 import { eventLine, plainLine } from '../observe/terminal/terminal.ts'
-import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
+import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, readOutcome, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Raised } from '../ports/hosts.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { logTime } from '../util/log-time.ts'
 import { kindOf } from '../util/thrown.ts'
 import type { Io } from './io.ts'
@@ -19,6 +20,11 @@ const PROGRESS_MS = 60_000
 
 export function isLaunched(dataDir: string | null, io: Io): dataDir is string {
   return dataDir !== null && io.env[NOTES_VARIABLE] === notesIn(dataDir)
+}
+
+/** Records the code of the `error` that has ended a launched peer. */
+export function noteFailure(dataDir: string | null, io: Io, error: unknown): void {
+  if (isLaunched(dataDir, io) && error instanceof GrapevineError) writeOutcome(dataDir, { ...readOutcome(dataDir), code: error.code })
 }
 
 /** A listener for the daemon's events, which does nothing unless the peer was launched. */

@@ -26,7 +26,7 @@ import { detachedText } from './detached.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
 import type { PeerFlags } from './flags.ts'
 import type { Io } from './io.ts'
-import { isLaunched, launchedLog } from './launched-peer.ts'
+import { isLaunched, launchedLog, noteFailure } from './launched-peer.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
 import { withProgram } from './program-words.ts'
@@ -144,6 +144,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   try {
     return await runUntilStopped(daemon, settings.until, leaving.signal, options.detach)
   } catch (error) {
+    noteFailure(settings.dataDir, io, error)
     if (!errorShown) throw error
     return exitCodeOf(error)
   } finally {

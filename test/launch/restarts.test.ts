@@ -43,7 +43,7 @@ test('kills and reboots use restarts; a dropped connection uses none, and needs 
 test('a host that may only adopt peers starts none', async () => {
   const link = localLink(scratchFolder(), { ended: () => undefined, carry: () => undefined })
   const admission = { run: 'run', address: '', swarmKey: null, secret: null, steps: { ledger: '', more: null }, deadline: null }
-  assert.deepEqual((await link.call('start', 'owner', { ...admission, adoptsOnly: true }, [{}])).peers, [{ cause: null }])
+  assert.deepEqual((await link.call('start', 'owner', { ...admission, adoptsOnly: true }, [{}])).peers, [{ failure: null }])
   assert.deepEqual((await link.call('peers', 'owner', 'run')).peers, [])
 })
 

@@ -21,7 +21,7 @@ import { CLOSE_TIMEOUT_MS } from '../life/limits.ts'
 import { claimIndex, moved, openInProcess, releaseIndex } from '../life/threads.ts'
 import type { Picture } from '../picture.ts'
 import { namedValues, withoutPrivateText } from '../privacy/text.ts'
-import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
+import type { BoxSpace, ComputeRewards, FaultTeller, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
 import { DirectSteps } from './direct-steps.ts'
 import { decodeRewards, goalsFrame, type RowsLayout } from './frames.ts'
@@ -72,7 +72,7 @@ export class Bridge implements Transport {
   /** Per lane: the number of requests to the bridge thread. */
   readonly #requests: Int32Array
   readonly #timeoutMs: number
-  readonly #report: (message: string) => void
+  readonly #report: FaultTeller['tell']
   #thread: Thread | null = null
   /** Ends the bridge thread. Does nothing before the thread has started. */
   #end = (): void => undefined
@@ -85,7 +85,7 @@ export class Bridge implements Transport {
   #endError: GrapevineError | null = null
 
   /** `report` gets a message for each restarted process and lost episode. By default the message becomes a process warning. */
-  constructor(plan: BridgePlan, report: (message: string) => void = (message) => warn(message, plan)) {
+  constructor(plan: BridgePlan, report: FaultTeller['tell'] = (message) => warn(message, plan)) {
     const { lanes, shared, description, options, actionBytesPerRow } = plan
     this.#plan = plan
     this.#report = report
@@ -295,7 +295,7 @@ export class Bridge implements Transport {
       if (notice.kind === 'failed') return new GrapevineError(notice.code, 'local', notice.message, notice.data)
       if (notice.kind === 'answer') this.#answer = notice.value
       else if (notice.kind === 'row') this.#note(notice.lane, notice.notice)
-      else this.#report(notice.message)
+      else this.#report(notice.message, notice.facts)
     }
     return null
   }

@@ -32,10 +32,13 @@ import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 export class ChildFailure extends Error {
   /** A sentence that says what to do, or the empty string. */
   readonly advice: string
+  /** The deadline that the process has missed, if it hangs. */
+  readonly silentMs: number | undefined
 
-  constructor(message: string, advice = '') {
+  constructor(message: string, advice = '', silentMs?: number) {
     super(message)
     this.advice = advice
+    this.silentMs = silentMs
   }
 }
 
@@ -256,6 +259,7 @@ export class PythonChild {
     return new ChildFailure(
       `gave no answer for ${timeoutMs} ms`,
       `If a step or reset needs longer, give ${assignment('env.stepTimeoutMs', 2 * timeoutMs)}.`,
+      timeoutMs,
     )
   }
 

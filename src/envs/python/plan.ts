@@ -11,6 +11,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
 import { sharedWords } from '../../util/threads/shared.ts'
 import type { Picture } from '../picture.ts'
+import type { FaultFacts } from '../types.ts'
 import { padded, type RowsLayout, rowsLayout } from './frames.ts'
 import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import type { Description } from './tasks/form.ts'
@@ -85,7 +86,7 @@ export type BridgeRequest =
 export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   // A Python process failed and is restarted, so training continues.
-  | { readonly kind: 'lost'; readonly message: string }
+  | { readonly kind: 'lost'; readonly message: string; readonly facts: FaultFacts }
   | { readonly kind: 'row'; readonly lane: number; readonly notice: RowNotice }
   | { readonly kind: 'answer'; readonly value: BridgeAnswer }
 

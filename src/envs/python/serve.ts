@@ -60,8 +60,8 @@ class Server {
     this.#words = data.plan.lanes[lane]!.words
     this.#answerFile = answerFile
     this.#supervisor = new Supervisor(data.plan, lane, data.indices, answerFile, {
-      lost: (message) => {
-        this.#notify({ kind: 'lost', message })
+      lost: (message, facts) => {
+        this.#notify({ kind: 'lost', message, facts })
         this.pulse()
       },
       notice: (notice) => this.#notify({ kind: 'row', lane, notice }),

@@ -12,6 +12,7 @@ import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { ruleParts } from '../rules/option.ts'
 import { instanceSeed, seedAfter } from '../seeds.ts'
+import type { FaultFacts } from '../types.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
 import { withCopiesFolder } from './file-copies.ts'
@@ -39,7 +40,7 @@ import { wordsOf } from './tasks/names.ts'
 /** What a supervisor reports. */
 export interface SupervisorOwner {
   /** Called before each restart of the child, with a message for the user. */
-  lost(message: string): void
+  lost(message: string, facts: FaultFacts): void
   notice(notice: RowNotice): void
   /** Called when the child begins another call of an instance, or stops taking direct steps. */
   changed(): void
@@ -298,7 +299,7 @@ export class Supervisor {
     }
   }
 
-  async #restart({ message: reason, advice }: ChildFailure): Promise<void> {
+  async #restart({ message: reason, advice, silentMs }: ChildFailure): Promise<void> {
     const { id, options } = this.#plan
     const { layout, words } = this.#lane
     const first = firstRowInPeer(this.#plan) + this.#lane.first
@@ -318,11 +319,12 @@ export class Supervisor {
         'local',
         `${id} is given up because its Python process failed ${this.#failures} times in a row, at last because it ${reason}; see what it does in "${options.python}" by hand. ${advice}`.trimEnd(),
         // The step that truncates the episodes after a restart is counted too, although no instance makes it.
-        { id, reason, lastFault: `its Python process ${reason}`, stillSteps: goodSteps > 1 },
+        { id, reason, lastFault: `its Python process ${reason}`, stillSteps: goodSteps > 1, ...(silentMs && { silentMs }) },
       )
     this.#restarts++
     this.#owner.lost(
       `Python process ${pid} of ${id} (rows ${first} to ${first + layout.count - 1}) ${reason}; it is started again and new episodes begin there (restart ${this.#restarts}). ${advice}`.trimEnd(),
+      { silentMs },
     )
   }
 
@@ -353,5 +355,5 @@ function allOf(worlds: readonly number[]): Uint8Array {
 
 /** Adds the environment's `call` to the message of a process that failed. Any other error is returned as it is. */
 function failedIn(call: string, error: unknown): unknown {
-  return error instanceof ChildFailure ? new ChildFailure(`${error.message} (in ${call})`, error.advice) : error
+  return error instanceof ChildFailure ? new ChildFailure(`${error.message} (in ${call})`, error.advice, error.silentMs) : error
 }

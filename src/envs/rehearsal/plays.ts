@@ -276,10 +276,9 @@ function inPython(id: string, options: Options, { tookMs, findings }: Alone, { s
 function faultsOf({ hadFaults }: Alone): FaultTeller {
   return {
     first: 0,
-    tell(message) {
-      const [silence] = /gave no answer for \d+ ms/.exec(message) ?? []
-      const data = silence === undefined ? {} : { stalled: `a step or reset ${silence}` }
-      if (silence !== undefined || !hadFaults) throw new GrapevineError('environment_failed', 'local', message.split(';')[0]!, data)
+    tell(message, { silentMs } = {}) {
+      const data = silentMs === undefined ? {} : { stalled: `a step or reset gave no answer for ${silentMs} ms` }
+      if (silentMs !== undefined || !hadFaults) throw new GrapevineError('environment_failed', 'local', message.split(';')[0]!, data)
     },
   }
 }

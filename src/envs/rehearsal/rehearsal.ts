@@ -72,5 +72,5 @@ async function playChecks(stage: Stage, how: Rehearsing): Promise<Rehearsal> {
 
 /** A call that hung once would cost its whole time-out again. */
 function isStall(error: unknown): boolean {
-  return error instanceof GrapevineError && (error.data.stalled !== undefined || /no answer for|not ready after/.test(error.message))
+  return error instanceof GrapevineError && (error.data.stalled !== undefined || error.data.silentMs !== undefined)
 }

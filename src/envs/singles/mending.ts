@@ -90,7 +90,7 @@ export class Mended extends Wrapper implements Environment {
   #recreate(error: unknown, seed?: number): void {
     const told = this.#patience.failed(error, seed)
     closeBroken(this.inner)
-    this.#teller.tell(told, error)
+    this.#teller.tell(told, { thrown: error })
     try {
       this.inner = this.#make()
       this.#unseeded = true

@@ -14,7 +14,7 @@ import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
 import type { Host } from '../../settings/machines/hosts.ts'
 import { loadHosts, unaskedHost } from '../../store/hosts.ts'
 import { within } from '../../util/deadline.ts'
-import { leavingCodeIn } from '../../util/findings/apply.ts'
+import { isLeaving } from '../../util/findings/apply.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { HostRecord } from '../record.ts'
@@ -84,8 +84,7 @@ export class HostsWatch {
     const ended = [...this.#hosts].filter(([, { asked }]) => asked.known.isFinal && asked.known.failure === null)
     // The summary names the peers that have left because of their environments.
     const idle = ended.filter(
-      ([, { asked, stepsBefore }]) =>
-        stepsOf(asked.known.peers) === stepsBefore && !asked.known.peers.some(({ cause }) => leavingCodeIn(cause)),
+      ([, { asked, stepsBefore }]) => stepsOf(asked.known.peers) === stepsBefore && !asked.known.peers.some(({ code }) => isLeaving(code)),
     )
     if (idle.length > 0) this.#emit({ event: 'warning', code: 'host_idle', message: idleText(idle.map(([name]) => name)) })
   }

@@ -19,6 +19,7 @@ import { UNCOPIED_VARIABLE } from '../../platform/node/modules/listed-folders.ts
 import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { replaceWhole } from '../../platform/node/system/whole-file.ts'
+import type { Failure } from '../../ports/hosts.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import { firstReachable } from '../reach.ts'
@@ -37,8 +38,8 @@ import { Trees } from './trees.ts'
 
 /** Notifications from a host to the launcher. */
 export interface HostNews {
-  /** Called when a peer that had joined the run has ended. `peer` is its index on the host, and `cause` is null for a normal exit. */
-  ended(peer: number, cause: string | null): void
+  /** Called when a peer that had joined the run has ended. `peer` is its index on the host, and `failure` is null for a normal exit. */
+  ended(peer: number, failure: Failure | null): void
   /** Forwards data that a peer on the host sent into the ssh tunnel (../tunnel.ts) to the launcher's end of the tunnel. */
   carry: Carry
 }
@@ -59,8 +60,8 @@ export interface Layout {
 
 export type Started =
   | { readonly id: string; readonly addresses: readonly string[]; readonly adopted: boolean }
-  /** The peer ended before it was ready. `cause` is null for a normal exit. */
-  | { readonly cause: string | null }
+  /** The peer ended before it was ready. `failure` is null for a normal exit. */
+  | { readonly failure: Failure | null }
 
 const SCRIPT_NEVER_JOINED = 'its script ended before it had joined; check that it reaches its Swarm there too'
 
@@ -177,8 +178,8 @@ export class HostAgent {
     const started = spawning.map(async (spawned, i): Promise<Started> => {
       const peer = await spawned
       const status = await untilReady(folders[i]!, peer)
-      if (status === null) return { cause: (await peer.ended) ?? (scripts[i] === undefined ? null : SCRIPT_NEVER_JOINED) }
-      void peer.ended.then((cause) => this.#news.ended(i, cause))
+      if (status === null) return { failure: (await peer.ended) ?? (scripts[i] === undefined ? null : { cause: SCRIPT_NEVER_JOINED }) }
+      void peer.ended.then((failure) => this.#news.ended(i, failure))
       return { id: status.peer, addresses: status.addresses, adopted: peer.adopted }
     })
     return { peers: await Promise.all(started), replaced: await stopping }

@@ -16,11 +16,12 @@ import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { LOCK_MAX_MS } from '../../platform/node/limits.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
-import { NOTES_VARIABLE, notesIn } from '../../platform/node/notes.ts'
+import { NOTES_VARIABLE, notesIn, readOutcome } from '../../platform/node/notes.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
 import { replaceWhole } from '../../platform/node/system/whole-file.ts'
+import { type Failure, KILLED } from '../../ports/hosts.ts'
 import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { withoutTimes } from '../../util/log-time.ts'
@@ -66,14 +67,11 @@ export const LOG_FILE = 'peer.log'
 /** The exit codes that are not failures: 0 (done) and 4 (ended without solving the environment). */
 const GOOD_EXIT_CODES = [0, 4]
 
-/** Matches the texts of `causeOfEnd` for a peer that was killed, as by a reboot, and did not fail by itself. */
-export const WAS_KILLED = /^its process (was killed by|ended without warning)/
-
 export interface PeerProcess {
   /** Whether the peer was already running when this agent started. */
   readonly adopted: boolean
   /** Resolves with the reason for the peer's failure, or with null if it reached its goal or was stopped. */
-  readonly ended: Promise<string | null>
+  readonly ended: Promise<Failure | null>
 }
 
 /**
@@ -178,7 +176,7 @@ function signal({ pid, isScript }: Launched, name: NodeJS.Signals): void {
 }
 
 /** The state of the last process in `folder`. `failure` is null if it is running or exited normally. */
-export async function processIn(folder: string): Promise<{ readonly isAlive: boolean; readonly failure: string | null }> {
+export async function processIn(folder: string): Promise<{ readonly isAlive: boolean; readonly failure: Failure | null }> {
   if ((await runningIn(folder)) !== null) return { isAlive: true, failure: null }
   const launched = await launchedIn(folder)
   return { isAlive: false, failure: launched && (await causeOfEnd(folder, launched, null)) }
@@ -212,11 +210,11 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
  * Why the process failed, or null if it exited normally. `exit` is its exit code or signal if this agent started it. If `exit` is null, the
  * log and the lock file decide, because a peer removes its lock when it exits normally.
  */
-async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<string | null> {
+async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<Failure | null> {
   if (isScript ? exit === 0 : typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)
   const error = await errorInLog(log, logFrom, isScript)
-  if (error !== undefined && typeof exit !== 'string') return error
+  if (error !== undefined && typeof exit !== 'string') return { cause: error, code: readOutcome(folder).code }
   if (exit === null && !existsSync(join(folder, 'lock'))) return null
   const how =
     exit === null
@@ -224,7 +222,7 @@ async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit:
       : typeof exit === 'string'
         ? `was killed by ${exit}`
         : `exited with code ${exit}`
-  return `its process ${how}; its output is in ${log}`
+  return { cause: `its process ${how}; its output is in ${log}`, ...(typeof exit !== 'number' && { code: KILLED }) }
 }
 
 /** The last error that Grapevine, or else the user's script, has printed to `log` after byte `from`. */

@@ -61,7 +61,8 @@ async function peerIn(folder: string): Promise<HostPeer> {
     state,
     steps,
     returnMean,
-    cause: state === 'frozen' ? FROZEN : isAlive ? null : (failure ?? reason),
+    cause: state === 'frozen' ? FROZEN : isAlive ? null : (failure?.cause ?? reason),
+    ...(failure?.code && { code: failure.code }),
     exceptions,
     ...(summary && { summary }),
   }

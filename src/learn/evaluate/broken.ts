@@ -1,5 +1,5 @@
 /** What becomes of an episode that a fault of the environment has ended. It is never left out, because the policy may cause the faults. */
-import type { FaultTeller } from '../../envs/types.ts'
+import type { FaultFacts, FaultTeller } from '../../envs/types.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
@@ -25,9 +25,9 @@ export class Faults implements FaultTeller {
     this.#other = other
   }
 
-  tell(message: string, cause?: unknown): void {
-    this.#other?.tell(message, cause)
-    this.last = { message, cause }
+  tell(message: string, facts?: FaultFacts): void {
+    this.#other?.tell(message, facts)
+    this.last = { message, cause: facts?.thrown }
     this.#untaken ??= this.last
   }
 

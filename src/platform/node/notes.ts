@@ -27,6 +27,8 @@ const ATTRIBUTES = 'attributes.json'
 export interface Outcome {
   /** The reason in the peer's `stopped` event, or null if there was no such event. */
   readonly reason: string | null
+  /** The code of the error that ended the peer, if one did. */
+  readonly code?: string
   readonly summary?: RunSummary | undefined
   readonly exceptions: readonly Raised[]
 }

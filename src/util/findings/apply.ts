@@ -26,12 +26,12 @@ export function lasting(codes: readonly string[]): string[] {
 
 /** Whether the finding `code` ends this peer. */
 export function isRefused(code: string, { accepted, hasJoined = false }: Standing): boolean {
-  return !accepted.includes(code) && (codesOf('leave').includes(code) || (!hasJoined && codesOf('refuse').includes(code)))
+  return !accepted.includes(code) && (isLeaving(code) || (!hasJoined && codesOf('refuse').includes(code)))
 }
 
-/** The code of the finding for which a peer has left, if `message` is that peer's error. A launcher knows only the text of such an error. */
-export function leavingCodeIn(message: string | null | undefined): string | undefined {
-  return codesOf('leave').find((code) => new RegExp(`If you mean it, add \\W*accept\\W+${code}`).test(message ?? ''))
+/** Whether a peer that has failed with the error `code` has left because of a finding. */
+export function isLeaving(code: string | undefined): boolean {
+  return code !== undefined && codesOf('leave').includes(code)
 }
 
 /**

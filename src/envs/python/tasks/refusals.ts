@@ -36,7 +36,7 @@ export function slowStart(
     'environment_failed',
     'local',
     `${id} was not ready after ${startTimeoutMs} ms in "${python}"; start it there by hand to see where it hangs, or raise the option startTimeoutMs (${assignment('env.startTimeoutMs', 2 * startTimeoutMs)}).`,
-    { id, python },
+    { id, python, silentMs: startTimeoutMs },
   )
 }
 
