@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { AnyEnvironment } from '../envs/module/declared.ts'
 import { ownOptions, passesOptionsOn, unnamedOptions } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
+import { moduleVersion } from '../envs/module/version.ts'
 import { readArguments } from '../envs/python/tasks/arguments.ts'
 import { isModuleLiteral, isScalarText, isZeroPadded } from '../envs/python/tasks/literals.ts'
 import { registeredEntry } from '../envs/registry.ts'
@@ -17,6 +18,7 @@ import { usageError } from '../util/errors.ts'
 import { acceptedIn, applyFinding } from '../util/findings/apply.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { originOf } from './origin.ts'
+import { usedModules } from './used-modules.ts'
 import { writtenSource } from './written-source.ts'
 
 /**
@@ -144,7 +146,8 @@ function sourceOf(env: unknown): Omit<Source, 'files'> {
   const members = typeof env === 'function' ? Object.assign({}, ...ancestry(env).reverse(), { default: env }) : (env as Exported)
   const exported = { ...members, id: id ?? `${name}-env-v0` }
   const code = [env, make].flatMap(ancestry)
-  return { name, exported, version: versionOf(code.map(writtenSource)), loadedVersion: versionOf(code.map(String)) }
+  const version = moduleVersion(versionOf(code.map(writtenSource)), [...new Set([...new Set(code)].flatMap(usedModules))])
+  return { name, exported, version, loadedVersion: versionOf(code.map(String)) }
 }
 
 function versionOf(texts: readonly string[]): string {

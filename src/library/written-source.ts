@@ -33,10 +33,14 @@ export function writtenSource(code: object): string {
   }
 }
 
+/** Asking the inspector takes tens of milliseconds. */
+const definingUrls = new WeakMap<object, string>()
+
 /** The path of the file that defines `code`, or null if it has none. */
 export function definingFile(code: object): string | null {
   try {
-    const { url } = scriptOf(code)
+    const url = definingUrls.get(code) ?? scriptOf(code).url
+    definingUrls.set(code, url)
     return isAbsolute(url) ? url : fileURLToPath(url)
   } catch {
     return null

@@ -42,11 +42,41 @@ test('a loader that rewrites a file, as tsx does, changes no version, and its ea
   process.setSourceMapsEnabled(true)
   const hooks = registerHooks({ load: () => ({ format: 'module', source: code, shortCircuit: true }) })
   const rewritten = await import(url.href).finally(() => hooks.deregister())
-  const versions = (module: object) => Object.values(module).map((env) => lent(env).version)
+  const versions = (module: object) => Object.values(module).map((env) => lent(env).version.split('+')[0])
   const [found, pay] = [versions(rewritten), lent(rewritten.Pay)]
   process.setSourceMapsEnabled(false)
   assert.deepEqual(found, versions(plain))
   for (const { Pay } of [plain, rewritten]) assert.ok(hasVersion(pay, sha256Hex(Buffer.from(`${Pay}\n${Pay}`)).slice(0, 12)))
+})
+
+test("a class's version covers the modules that it uses, and not the rest of its program", async () => {
+  const files = {
+    'walk.mjs': "import { PRIZE } from './prize.mjs'\nconst FEE = 1\nexport class Walk { step = () => PRIZE - FEE }",
+    'prize.mjs': 'export const PRIZE = 10',
+    'plot.mjs': 'export const plot = 1',
+    'main.mjs': `import { train } from 'grapevine-rl'
+import { plot } from './plot.mjs'
+import { Walk as Env } from './walk.mjs'
+export const steps = 300, make = () => new Env()
+export { Env }`,
+  }
+  const versionsWith = async (before: string, after: string) => {
+    const folder = scratchFolder()
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text.replace(before, after))
+    const { Env, make } = await import(pathToFileURL(join(folder, 'main.mjs')).href)
+    return [Env, make].map((env) => ({ version: lent(env).version }))
+  }
+  const first = await versionsWith('', '')
+  for (const [before, after, isSame] of [
+    ['= 10', '= -10', false],
+    ['FEE = 1', 'FEE = 2', false],
+    ['= 300', '= 600', true],
+    ['plot = 1', 'plot = 2', true],
+  ] as const)
+    for (const [i, edited] of (await versionsWith(before, after)).entries())
+      assert.equal(hasVersion(edited, first[i]!.version), isSame, after)
+  // Stored runs have only the digest of the class's text.
+  assert.ok(hasVersion(first[0]!, first[0]!.version.split('+')[0]!))
 })
 
 test('an exception is the cause only of what reports it, whatever the messages say', async (context) => {

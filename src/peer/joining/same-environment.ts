@@ -196,7 +196,8 @@ function codeFault(
   // The wording depends on whether the user came from the command line, TypeScript or Python.
   const code = byCaller({
     shell: `${module.file}, or a file that it imports,`,
-    typescript: lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}`,
+    typescript:
+      lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}, or a file that it uses,`,
     python: `${module.file} (its code, or a value or file that it uses)`,
   })
   if (since !== null) return { evidence: `${code} has changed ${since}`, remedy: 'put it back' }
