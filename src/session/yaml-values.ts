@@ -4,7 +4,7 @@
  * the booleans of PyYAML, which reads those files for rl-zoo3: `no` is false there.
  */
 import { type Document, type Scalar, visit } from 'yaml'
-import { floatOf, isMap } from '../envs/python/tasks/kinds.ts'
+import { floatOf, isMap, keyNamed, nameOfKey, withoutKinds } from '../envs/python/tasks/kinds.ts'
 import { assignedText, booleanWord, isScalarText, isZeroPadded, literalOf } from '../envs/python/tasks/literals.ts'
 import { SETTING_NAMES } from '../settings/flags.ts'
 import { isRoundedInteger } from '../settings/readers.ts'
@@ -47,15 +47,17 @@ export function valuesOf(document: Document): unknown {
   visit(document, {
     Scalar(place, scalar) {
       if (place !== 'key') scalar.value = new Written(scalar)
+      else if (!['string', 'symbol'].includes(typeof scalar.value)) scalar.value = nameOfKey(new Written(scalar).argument(false))
     },
   })
   return settings(document.toJS({ maxAliasCount: -1 }), false)
 }
 
 function settings(value: unknown, asPyYaml: boolean): unknown {
-  if (!isMap(value)) return mapScalars(value, (one) => one.read(asPyYaml))
+  if (!isMap(value)) return withoutKinds(mapScalars(value, (one) => one.read(asPyYaml)))
   const isZoo = hasZooNames(value)
-  return mapValues(value, (one, name) => {
+  const named = Object.fromEntries(Object.entries(value).map(([name, one]) => [withoutKinds(keyNamed(name)), one]))
+  return mapValues(named, (one, name) => {
     const isPyYaml = asPyYaml || (isZoo && !SETTING_NAMES.includes(name))
     if (name === 'env_kwargs' && isMap(one)) return mapValues(one, keywordArgument)
     return /^(env|evalEnv)\./.test(name) && one instanceof Written ? assigned(one, isPyYaml) : settings(one, isPyYaml)

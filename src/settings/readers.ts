@@ -229,7 +229,7 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
       }
     if (/^(env|evalEnv)\./.test(key) && hasNoJson(written))
       return {
-        fault: `${key} has a set, or a dictionary whose keys are not texts, which an argument cannot be; give a list or keys in quotes, or put the whole value in further quotes if you mean a text`,
+        fault: `${key} has a set, which an argument cannot be; give a list, or put the whole value in further quotes if you mean a text`,
       }
     if (isSeal(written)) return { fault: `has only the digest of a private text for ${key}; write the text in its place` }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)

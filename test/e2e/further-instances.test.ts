@@ -86,7 +86,7 @@ test('settings that are refused create no instance', (context) => {
     ['start --dry-run --config list.yaml', /for env\.gains, not \[1,2\]/],
     ['start --dry-run --config missing.yaml', /Cannot read the settings/],
     ['start --dry-run --set n_env=1', /"n_env".* is not a hyperparameter of ppo/],
-    ['simulate --set env.gains={1:2}', /env\.gains has a set/],
+    ['simulate --set env.gains={1,2}', /env\.gains has a set/],
   ] as const) {
     const { status, stderr } = command(...words.split(' '))
     assert.match(stderr, fault)

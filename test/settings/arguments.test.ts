@@ -42,6 +42,16 @@ test("rl-zoo3's booleans hold in nested and merged values, and a word of our own
   assert.deepEqual(inPython(await setIn('set:\n  env.country: no\n  env.store: 007')), { country: 'no', store: '007' })
 })
 
+test('keys that are not texts keep their kind for Python, and are texts for JavaScript', async () => {
+  const meant = { prices: { 'python key 0': 2.5, 'python key 0.5': 1, 'python key true': 2, 1: 3 } }
+  const written = '{0: 2.5, 0.5: 1, True: 2, "1": 3}'
+  const files = [`policy: MlpPolicy\nenv_kwargs:\n  prices: ${written}`, `policy: MlpPolicy\nenv_kwargs: 'dict(prices=${written})'`]
+  for (const set of [[`env.prices=${written}`], ...(await Promise.all(files.map(setIn)))]) {
+    assert.deepEqual(inPython(set), meant)
+    assert.deepEqual(earlyOptions([set], './shop.ts'), { prices: { 0: 2.5, 0.5: 1, true: 2, 1: 3 } })
+  }
+})
+
 test('digits with a leading zero are text, and a stored run keeps its number', async () => {
   const typed = ['zip=01234', 'ids=[007, 0, 10]', 'long=09007199254740993', 'zero=0', 'half=00.5'].map((one) => `env.${one}`)
   const meant = { zip: '01234', ids: ['007', 0, 10], long: '09007199254740993', zero: 0, half: 0.5 }
@@ -52,7 +62,7 @@ test('digits with a leading zero are text, and a stored run keeps its number', a
 })
 
 test('an environment never gets its defaults in place of arguments that are refused', () => {
-  assert.throws(() => inPython(['env.device=mock', 'env.gains={1:2}']), /--set env\.gains has a set/)
+  assert.throws(() => inPython(['env.device=mock', 'env.gains={1,2}']), /--set env\.gains has a set/)
 })
 
 test("other languages, and Grapevine's own options, get plain numbers", async () => {

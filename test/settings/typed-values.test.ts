@@ -50,12 +50,12 @@ test("a module's list may have Python's words, and a long integer is never round
     assert.match(JSON.stringify(readAssignments(`env.id=${text}`)), /for the text, or 1.2345678901234567e\+19 for the rounded number/)
 })
 
-test('a set or a dictionary with numbers as keys is refused, and does not arrive as a text', () => {
+test('a set is refused, and does not arrive as a text', () => {
   const isRefused = (value: unknown) => 'fault' in readAssignments(value)
-  for (const text of ['{0: 1.0, 1: 5.0}', '{1, 2}', '[{"a", "b"}]']) {
+  for (const text of ['{1, 2}', '[{"a", "b"}]']) {
     assert.equal(isRefused(`env.fees=${text}`), true, text)
     assert.equal(isRefused(`env.fees='${text}'`), false, text)
   }
-  for (const text of ['{"a": 1}', '{0:03d}', '{index}', '[{index}, 2]', '{0}', 'out/{a,b}'])
+  for (const text of ['{"a": 1}', '{0: 1.0, 1: 5.0}', '{0:03d}', '{index}', '[{index}, 2]', '{0}', 'out/{a,b}'])
     assert.equal(isRefused(`env.fees=${text}`), false, text)
 })

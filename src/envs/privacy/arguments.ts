@@ -11,6 +11,7 @@ import { BUILTIN } from '../builtin/catalogue.ts'
 import { FIT_OPTIONS } from '../fit/options.ts'
 import { isIndex, sameButOffsets, withoutOffsets } from '../indexed.ts'
 import type { Options } from '../options.ts'
+import { keyNamed } from '../python/tasks/kinds.ts'
 import { isOwnTask } from '../python/tasks/names.ts'
 import { sourceOf } from '../source.ts'
 
@@ -45,7 +46,10 @@ export function isPlainText(text: string): boolean {
 export function textsIn(value: unknown): string[] {
   if (typeof value === 'string') return value === '' || isIndex(value) || isDigest(value) || isSeal(value) ? [] : [value]
   if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([key, inner]) => [...(isPlainText(key) ? [] : [key]), ...textsIn(inner)])
+  return Object.entries(value).flatMap(([name, inner]) => [
+    ...textsIn(keyNamed(name)).filter((key) => !isPlainText(key)),
+    ...textsIn(inner),
+  ])
 }
 
 /**

@@ -26,7 +26,8 @@ test('literals as Python spells them; everything else is text', () => {
     ['[]', []],
     ['[1 2]', '[1 2]'],
     ['[1', '[1'],
-    ['{1: 2}', '{1: 2}'],
+    ['{1: 2, None: 3, (0, 0.5): 4}', { 'python key 1': 2, 'python key null': 3, 'python key {"python tuple":[0,0.5]}': 4 }],
+    ['{[1]: 2}', '{[1]: 2}'],
     ['[__import__("os")]', '[__import__("os")]'],
     ['{"a": 1} x', '{"a": 1} x'],
   ]

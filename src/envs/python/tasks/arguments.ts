@@ -29,7 +29,7 @@ import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
-import { isMap, withoutKinds } from './kinds.ts'
+import { isMap, keyNamed, withoutKinds } from './kinds.ts'
 import { assignedText, isModuleLiteral, readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
@@ -184,6 +184,7 @@ function digestOf(path: string, rawForm?: number): string | null {
 
 /** Whether `value` holds only numbers, booleans and plain words, which cannot name a path, a class or an address. */
 function isHarmless(value: Argument): boolean {
-  if (value !== null && typeof value === 'object') return Object.entries(value).every(([name, one]) => isHarmless(name) && isHarmless(one))
+  if (value !== null && typeof value === 'object')
+    return Object.entries(value).every(([name, one]) => isHarmless(keyNamed(name) as Argument) && isHarmless(one))
   return typeof value !== 'string' || isPlainText(value)
 }

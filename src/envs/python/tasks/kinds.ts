@@ -1,12 +1,15 @@
 /**
  * Python has two kinds of value that JSON lacks: whole floats and tuples. In options, manifests and requests to the bridge, each is a map
- * with a single key, which the bridge's kinds.py turns back into Python's value. An environment that is not in Python gets neither.
+ * with a single key, which the bridge's kinds.py turns back into Python's value. JSON also lacks keys that are not texts, which are
+ * written behind a prefix. An environment that is not in Python gets none of these.
  */
+import { parsedJson } from '../../../util/json.ts'
 import type { Argument } from './options.ts'
 
 /** The keys contain a space, so they cannot clash with a keyword argument. */
 const FLOAT = 'python float'
 const TUPLE = 'python tuple'
+const KEY = 'python key '
 
 export function floatOf(value: number): Argument {
   return Number.isInteger(value) ? { [FLOAT]: value } : value
@@ -14,6 +17,17 @@ export function floatOf(value: number): Argument {
 
 export function tupleOf(items: readonly Argument[]): Argument {
   return { [TUPLE]: items }
+}
+
+/** The name under which a map holds the dictionary's `key`. */
+export function nameOfKey(key: unknown): string {
+  return typeof key === 'string' ? key : KEY + JSON.stringify(key)
+}
+
+/** The inverse of `nameOfKey`. */
+export function keyNamed(name: string): unknown {
+  const key = name.startsWith(KEY) ? parsedJson(name.slice(KEY.length)) : undefined
+  return key === undefined ? name : key
 }
 
 /** The number, if `value` is a whole float. */
@@ -31,11 +45,12 @@ export function isMap(value: unknown): value is Readonly<Record<string, unknown>
   return typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
 }
 
-/** `value` with numbers for its whole floats, and lists for its tuples. */
+/** `value` with numbers for its whole floats, lists for its tuples, and texts for all keys. */
 export function withoutKinds<Value>(value: Value): Value {
   const plain = floatIn(value) ?? itemsIn(value) ?? value
   if (Array.isArray(plain)) return plain.map(withoutKinds) as Value
-  return (isMap(plain) ? Object.fromEntries(Object.entries(plain).map(([name, one]) => [name, withoutKinds(one)])) : plain) as Value
+  if (!isMap(plain)) return plain as Value
+  return Object.fromEntries(Object.entries(plain).map(([name, one]) => [withoutKinds(keyNamed(name)), withoutKinds(one)])) as Value
 }
 
 /** Applies `change` to `typed` and `stored` side by side, and then to the parts that they have in common. Returns the changed `typed`. */

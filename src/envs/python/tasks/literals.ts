@@ -1,9 +1,9 @@
 /**
  * Reads and writes arguments as Python literals: `True`, `None`, `'4x4'`, `100.0`, `(3, 4)`, `[1, 2]`, `{"lanes_count": 3}`. Nothing is
- * evaluated as code. Whole floats and tuples keep their kind (kinds.ts).
+ * evaluated as code. Whole floats, tuples and keys keep their kind (kinds.ts).
  */
 import { INDEX_PATTERN } from '../../indexed.ts'
-import { floatIn, floatOf, isMap, itemsIn, tupleOf, withoutKinds } from './kinds.ts'
+import { floatIn, floatOf, isMap, itemsIn, keyNamed, nameOfKey, tupleOf, withoutKinds } from './kinds.ts'
 import type { Argument } from './options.ts'
 
 const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, None: null, true: true, false: false, null: null }
@@ -54,7 +54,7 @@ export function isScalarText(value: unknown): value is string {
   return typeof value === 'string' && (Object.hasOwn(WORDS, value) || NUMBER.test(value))
 }
 
-/** Whether `text` is a literal with a set, or with a dictionary whose keys are not texts. Arguments travel as JSON, which has neither. */
+/** Whether `text` is a literal with a set. Arguments travel as JSON, which has none. */
 export function hasNoJson(text: unknown): boolean {
   const isLike = typeof text === 'string' && /^[[({].*[\])}]$/s.test(text) && /\{[^}]*[,:]/.test(text)
   return isLike && tokensOf(text, false) !== null && parsed(text, false) === text
@@ -81,7 +81,7 @@ export function literalOf(value: unknown): string {
   if (float !== undefined) return String(float).replace(/^-?\d+$/, '$&.0')
   if (items !== undefined) return `(${items.map(literalOf)}${items.length === 1 ? ',' : ''})`
   if (Array.isArray(value)) return `[${value.map(literalOf)}]`
-  if (isMap(value)) return `{${Object.entries(value).map((entry) => entry.map(literalOf).join(':'))}}`
+  if (isMap(value)) return `{${Object.entries(value).map(([name, one]) => `${literalOf(keyNamed(name))}:${literalOf(one)}`)}}`
   // A number that is not finite must stay such a number, so that it is refused.
   if (typeof value === 'number' && !Number.isFinite(value)) return '1e999'
   return typeof value === 'string' ? `"${value.replace(/["\\]/g, '\\$&')}"` : String(value)
@@ -139,6 +139,12 @@ function tokensOf(text: string, hasNames: boolean): readonly Token[] | null {
   return tokens
 }
 
+/** Whether Python can hash `value`. */
+function isKey(value: Argument | undefined): boolean {
+  if (typeof value === 'number') return Number.isFinite(value)
+  return value !== undefined && (Object(value) !== value || floatIn(value) !== undefined || (itemsIn(value)?.every(isKey) ?? false))
+}
+
 class Reader {
   readonly #tokens: readonly Token[]
   #at = 0
@@ -164,11 +170,11 @@ class Reader {
       if (!first && !this.#takes(',')) return undefined
       // A trailing comma is allowed.
       if (!first && this.#takes(closing)) break
-      const name = separator ? this.value() : ''
-      if (typeof name !== 'string' || (separator && !this.#takes(separator))) return undefined
+      const key = separator ? this.value() : ''
+      if (!isKey(key) || (separator && !this.#takes(separator))) return undefined
       const value = this.value()
       if (value === undefined) return undefined
-      entries.push([name, value])
+      entries.push([nameOfKey(key), value])
     }
     if (separator) return Object.fromEntries(entries)
     const items = entries.map(([, value]) => value)
