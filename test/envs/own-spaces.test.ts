@@ -161,6 +161,7 @@ test('what cannot be learned from is refused in a sentence', () => {
       { kind: 'discrete', n: 1e5 },
       /^"observation" in observationSpace has 100000 categories, over the limit of 65536; say the same with coordinates/,
     ],
+    [{ kind: 'multiBinary', n: 2 ** 40 }, /^observationSpace has 1099511627776 numbers, over the limit of 4194304/],
     [{ kind: 'multiDiscrete', n: 3 }, /^observationSpace\.n must be a list, such as \[3, 3\], but it is 3\.$/],
   ]
   for (const [space, message] of refused) assert.throws(() => observationForm(space), { code: 'space', message })

@@ -137,6 +137,7 @@ export function leavesOf(space: unknown, where: string, path: Path = []): readon
     case 'multiDiscrete': {
       const { n, start = [] } = declared
       if (!isList(n)) throw refused(`${where}.n must be a list, such as [3, 3], but it is ${shown(n)}.`)
+      requireWithinLimit(n.length, where, 'leave some out')
       const counts = Array.from(n)
       return [
         choices(
@@ -151,6 +152,7 @@ export function leavesOf(space: unknown, where: string, path: Path = []): readon
     case 'multiBinary': {
       const { n } = declared
       if (!isCount(n)) throw refused(`${where}.n must be an integer of at least 1, but it is ${shown(n)}.`)
+      requireWithinLimit(n, where, 'leave some out')
       return [choices(path, Array(n).fill(2), Array(n).fill(0), 'bits', where)]
     }
     case 'box':
@@ -185,6 +187,12 @@ const EXAMPLES = "{ kind: 'discrete', n: 4 } or { kind: 'box', shape: [2], low: 
 const LISTS = '; a list of spaces is for an environment with agents: N, and has one for each'
 const KINDS = 'discrete, multiDiscrete, multiBinary, box, dict, tuple or sequence'
 
+/** Called before anything of that size is allocated. */
+function requireWithinLimit(size: number, where: string, remedy: string): void {
+  if (size > OBSERVATION_NUMBERS_MAX)
+    throw refused(`${where} has ${size} numbers, over the limit of ${OBSERVATION_NUMBERS_MAX}; ${remedy}.`)
+}
+
 function choices(path: Path, counts: readonly number[], starts: readonly number[], form: ChoicesLeaf['form'], where: string): ChoicesLeaf {
   const wrong = counts.findIndex((n) => !isCount(n))
   if (counts.length === 0) throw refused(`${where}.n must not be empty.`)
@@ -199,10 +207,7 @@ function numbers(path: Path, { shape, low, high, picture }: Extract<DeclaredSpac
   if (!isList(shape) || !Array.from(shape).every(isCount))
     throw refused(`${where}.shape must be a list of integers of at least 1, but it is ${shown(shape)}.`)
   const size = Array.from(shape).reduce((product, length) => product * length, 1)
-  if (size > OBSERVATION_NUMBERS_MAX)
-    throw refused(
-      `${where} has ${size} numbers, over the limit of ${OBSERVATION_NUMBERS_MAX}; make it smaller, as by taking every other pixel.`,
-    )
+  requireWithinLimit(size, where, 'make it smaller, as by taking every other pixel')
   const bounds = (name: string, given: unknown, inwards: 1 | -1): Float32Array => {
     if (typeof given !== 'number' && !(isList(given) && given.length === size))
       throw refused(

@@ -14,10 +14,13 @@ function unitOf(id: string): string {
 
 /** Says why each instance gets its own process or thread. Null if the instances need none. */
 export function isolationText(id: string, { sharing, clash, randomness }: Rehearsal): string | null {
-  if (sharing === 'shared') return `Each instance of ${id} gets its own ${unitOf(id)}, because they share state: ${clash}.`
+  const text = (reason: string, remedy: string): string =>
+    `Each instance of ${id} gets its own ${unitOf(id)}, because ${reason}. With fast steps that takes several times the CPU time${remedy}.`
+  if (sharing === 'shared') return text(`they share state: ${clash}`, '; to avoid it, keep all state in the instance')
   if (sharing !== 'unproven') return null
-  const why = randomness === 'unseeded' ? 'the same seed and actions give other steps' : 'a few steps could not be repeated'
-  return `Each instance of ${id} gets its own ${unitOf(id)}, because ${why}, so nothing shows that they are independent.`
+  const unproven = 'so nothing shows that they are independent'
+  if (randomness !== 'unseeded') return text(`a few steps could not be repeated, ${unproven}`, '')
+  return text(`the same seed and actions give other steps, ${unproven}`, '; to avoid it, draw all random numbers from the seed of reset')
 }
 
 /** The refusal of several instances that disturb each other wherever they run. `wereApart` says whether each had its own process or thread. */
