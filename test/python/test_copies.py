@@ -20,8 +20,8 @@ import grapevine
 import gymnasium as gym
 import numpy as np
 import shop
+from grapevine._spaces import bridge
 from grapevine._training.environment import environment_of
-from grapevine._training.values import bridge
 from gymnasium.envs.classic_control import pendulum
 from test_environments import made
 from test_train import InHome

@@ -13,8 +13,8 @@ import grapevine
 import gymnasium as gym
 import numpy as np
 from coins import Coin
+from grapevine._spaces import bridge
 from grapevine._training.curriculum import Curriculum
-from grapevine._training.values import bridge
 
 
 class SetAttr(unittest.TestCase):

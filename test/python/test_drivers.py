@@ -11,7 +11,7 @@ import gymnasium as gym
 import numpy as np
 import pettingzoo
 import vector_stand_ins
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 from test_train import InHome, train
 from test_vectors import HAS_SB3, MODES, VectorTask, copied, described, opened, transitions
 from vectors import Tour

@@ -10,7 +10,7 @@ import grapevine
 import gymnasium as gym
 import numpy as np
 from grapevine._fit import fitted
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 
 TABLE = json.loads((Path(__file__).parents[1] / "vectors/fit.json").read_text())
 USUAL = TABLE["usual"]

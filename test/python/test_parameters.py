@@ -5,7 +5,6 @@ import unittest
 
 import grapevine
 import numpy as np
-from grapevine._loop import cbor as _cbor
 from grapevine._loop.essential import digests
 from grapevine._parameters import Parameters
 from peers import WithPeers
@@ -55,14 +54,6 @@ class Essential(unittest.TestCase):
 
     def test_a_stored_run_that_kept_the_spelling_of_its_numbers_matches(self):
         self.assertIn(hashlib.sha256(b'{"clip": 10.0, "n": 4}').hexdigest(), digests({"n": 4.0, "clip": 10})[1])
-
-
-class Manifests(unittest.TestCase):
-    def test_cbor_is_read_and_damage_is_a_value_error(self):
-        data = bytes.fromhex("a2 6161 83 1903e8 3863 f93e00 6162 82 f5 f6")
-        self.assertEqual(_cbor.decode(data), {"a": [1000, -100, 1.5], "b": [True, None]})
-        for damaged in (data[:-1], b"\x9f", b"\x5b" + b"\xff" * 8, b"\x81" * 100_000, b"\xa1\x80\x00"):
-            self.assertRaises(ValueError, _cbor.decode, damaged)
 
 
 class Loops(WithPeers):

@@ -15,8 +15,7 @@ import gymnasium
 import numpy as np
 import pandas as pd
 from grapevine._inputs import is_plain, without_tables
-from grapevine._spaces import Spaces, spaces_in_file
-from grapevine._training.values import bridge
+from grapevine._spaces import Spaces, bridge, spaces_in_file
 from gymnasium.spaces import Box, Dict, Discrete, MultiBinary, MultiDiscrete, Tuple
 
 ROWS = np.float32([[1, 1, 1], [-1, 1, 1], [-1, 1, 1]])

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 import gymnasium as gym
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 from test_train import InHome, train
 
 WORKER = """

@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 import gymnasium as gym
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 from market import HOLDERS, PLANNERS, Controller, Market, planning
 from test_train import InHome
 

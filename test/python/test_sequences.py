@@ -9,7 +9,7 @@ from typing import Any
 import grapevine
 import gymnasium as gym
 import numpy as np
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 from gymnasium.spaces import Box, Dict, Discrete, Graph, Sequence, Tuple
 from test_train import InHome
 

@@ -8,7 +8,7 @@ import grapevine
 import gymnasium as gym
 import numpy as np
 import onnxruntime  # type: ignore[import-untyped]
-from grapevine._training.values import bridge
+from grapevine._spaces import bridge
 from gymnasium import wrappers
 
 NORTH = 5_334_000.1

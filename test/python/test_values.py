@@ -69,7 +69,7 @@ import gymnasium as gym
 class Kinds(gym.Env):
     observation_space, action_space = gym.spaces.Discrete(2), gym.spaces.Discrete(2)
     def __init__(self, **given):
-        assert repr(sorted(given.items())) == "[('cash', 100.0), ('count', 100), ('size', (3, [4.0])), ('store', '007')]", given
+        assert repr(sorted(given.items())) == "[('cash', 100.0), ('count', 100), ('fees', {0: 5.0, (1, 2): None}), ('size', (3, [4.0])), ('store', '007')]", given
     def reset(self, *, seed=None, options=None):
         return 0, {}
     def step(self, action):
@@ -87,6 +87,7 @@ class Values(InHome):
         (self.folder / "plant.py").write_text(SOLVERS)
         done = self.run_script(self.folder / "plant.py")
         self.assertEqual((done.returncode, done.stdout), (0, "1.5\n"), done.stderr)
+        self.assertNotIn("leaked", done.stderr)
 
     def test_a_moved_project_continues_with_its_own_data_only(self):
         laptop, moved = self.folder / "laptop", self.folder / "workstation"
@@ -103,7 +104,7 @@ class Values(InHome):
 
     def test_arguments_keep_their_kinds_when_a_run_is_resumed_and_evaluated(self):
         (self.folder / "kinds.py").write_text(KINDS)
-        sets = [f"--set=env.{one}" for one in ("cash=100.0", "count=100", "size=(3,[4.0])", 'store="007"')]
+        sets = [f"--set=env.{one}" for one in ("cash=100.0", "count=100", "fees={0:5.0,(1,2):None}", "size=(3,[4.0])", 'store="007"')]
         start = ["start", "--env=./kinds.py", "--cores=1", "--no-http", "--data-dir=run"]
         for words in ([*start, *sets, "--until=steps=100"], [*start, "--resume", "--until=steps=4k"], ["eval", "run", "--env=./kinds.py", "--episodes=2"]):
             done = self.run_script("-m", "grapevine", *words)

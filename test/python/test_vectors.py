@@ -12,8 +12,8 @@ from unittest import mock
 import grapevine
 import gymnasium as gym
 import numpy as np
+from grapevine._spaces import bridge
 from grapevine._training.environment import environment_of
-from grapevine._training.values import bridge
 from test_train import InHome, train
 from vectors import Tour, make
 

@@ -74,6 +74,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/rules',
     'python/deployed',
     'python/edits',
+    'python/scripts',
     // The dashboard, and a browser tab
     'e2e/browser/page',
     'e2e/browser/two-tabs',

@@ -12,7 +12,6 @@ from typing import Any
 import numpy as np
 
 from ._loop import arrays as _arrays
-from ._loop import cbor as _cbor
 from ._parameters import Parameters, listed, log, plain_name
 from ._tensors import read
 from ._upgrade import is_of_kind
@@ -61,8 +60,10 @@ def load_parameters(path: str | os.PathLike[str], parameters: Any) -> None:
 
 def _named(path: Path, flat: np.ndarray, metadata: dict[str, str]) -> dict[str, np.ndarray] | None:
     """The parts of `flat` by the names and shapes in the checkpoint's manifest; None where it is not that of a training loop."""
+    import cbor2
+
     try:
-        manifest = _cbor.decode(base64.b64decode(json.loads(metadata["header"])["manifest"]))
+        manifest = cbor2.loads(base64.b64decode(json.loads(metadata["header"])["manifest"]))
         if "program" not in manifest:
             return None
         named, end = {}, 0
@@ -70,5 +71,5 @@ def _named(path: Path, flat: np.ndarray, metadata: dict[str, str]) -> dict[str, 
             start, end = end, end + math.prod(each["shape"])
             named[each["name"]] = flat[start:end].reshape(each["shape"])
         return named
-    except (KeyError, TypeError, ValueError) as error:
+    except (KeyError, TypeError, ValueError, cbor2.CBORError) as error:
         raise ValueError(f"{path} cannot be loaded: its manifest is damaged ({error}).") from error

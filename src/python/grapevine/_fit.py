@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from ._training.values import bridge
+from ._spaces import bridge
 
 SIDES = ("observation", "action")
 

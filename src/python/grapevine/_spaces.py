@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import importlib
 import logging
 import operator
 import sys
@@ -29,6 +30,13 @@ def find_bridge() -> None:
         )
     if folder not in sys.path:
         sys.path.append(folder)
+
+
+@functools.cache
+def bridge(module: str) -> Any:
+    """A module of `grapevine_bridge`."""
+    find_bridge()
+    return importlib.import_module(f"grapevine_bridge.{module}")
 
 
 def spaces_in_file(stored: Any, max_rows: int | None = None) -> Spaces | None:

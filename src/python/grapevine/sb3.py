@@ -33,7 +33,7 @@ from ._loop import idle as _idle
 from ._loop import launched as _launched
 from ._loop.essential import digests
 from ._parameters import Parameters, log
-from ._training.values import bridge
+from ._spaces import bridge
 
 # The callback whose `learn` runs in each thread. One that was interrupted, as a notebook's cell is, is told by nobody: the next one ends it.
 _training: dict[int, Swarm] = {}

@@ -313,6 +313,9 @@ def main():
                 instances.close_all(close_seconds())
                 for guard in guards:
                     guard.finish()
+                if "multiprocessing.util" in sys.modules:
+                    # These free the named semaphores of an environment's pools, which would be reported as leaked.
+                    sys.modules["multiprocessing.util"]._run_finalizers(0)
             sys.stdout.flush()
             sys.stderr.flush()
         finally:

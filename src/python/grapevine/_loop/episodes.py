@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from .._training.values import bridge
+from .._spaces import bridge
 
 #: Episodes whose infos are sent: the daemon averages over as many.
 WINDOW = 100

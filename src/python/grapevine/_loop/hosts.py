@@ -12,7 +12,8 @@ from typing import Any
 
 from .. import _daemon
 from .._parameters import log
-from .._training.values import bridge, is_own
+from .._spaces import bridge
+from .._training.values import is_own
 from .refused import Refused
 
 #: Seconds that the script waits for its copies to reach their `Swarm`. Later ones join while it trains.

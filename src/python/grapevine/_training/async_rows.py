@@ -8,10 +8,11 @@ from typing import Any
 
 import gymnasium
 
+from .._spaces import bridge
 from .changes import Changes
 from .pickler import NOT_CARRIED
 from .sameness import BOOKKEEPING, CLOCK
-from .values import bridge, is_data, is_generator, is_own, package_of
+from .values import is_data, is_generator, is_own, package_of
 
 # Packages whose models an environment may be given, such as an opponent.
 MODELS = ("torch", "sklearn")

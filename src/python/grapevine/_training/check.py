@@ -12,11 +12,11 @@ from typing import Any
 
 import numpy as np
 
+from .._spaces import bridge
 from .command import Message
 from .display import Display
 from .environment import OF_DAEMON, SAME_BUILT_IN, Environment
 from .pickling import Original
-from .values import bridge
 
 FLOAT32_MAX = float(np.finfo(np.float32).max)
 

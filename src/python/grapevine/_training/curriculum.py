@@ -10,8 +10,8 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import Any
 
+from .._spaces import bridge
 from .files import write_whole
-from .values import bridge
 
 # Of all values as JSON, which every worker and host reads again after each change.
 MOST_BYTES = 2**20

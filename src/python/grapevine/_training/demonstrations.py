@@ -12,8 +12,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from .._spaces import bridge
 from .files import write_whole
-from .values import bridge
 
 
 @dataclasses.dataclass(frozen=True, eq=False, repr=False)

@@ -16,10 +16,10 @@ from typing import Any, Union
 
 import numpy as np
 
+from .._spaces import bridge
 from .fingerprint import is_environment
 from .pickling import Pickled, pickled
 from .surroundings import is_gymnasiums, portable
-from .values import bridge
 
 #: A class, a function that returns an environment, an id, a file, or an instance.
 EnvLike = Union[Callable[..., Any], str, "os.PathLike[str]", Any]

@@ -9,9 +9,9 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from .._spaces import bridge
 from .environment import Environment, EnvLike, environment_of
 from .fingerprint import is_environment
-from .values import bridge
 
 
 def eval_environment_of(trained: Environment, env: EnvLike | None, kwargs: Mapping[str, Any] | None, vector: bool | None) -> Environment | None:

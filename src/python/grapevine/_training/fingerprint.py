@@ -11,8 +11,8 @@ from __future__ import annotations
 import ast
 import copyreg
 import dis
+import functools
 import hashlib
-import inspect
 import linecache
 import pathlib
 import random
@@ -24,7 +24,10 @@ from typing import Any
 
 import numpy as np
 
+from .._spaces import bridge
+
 PLAIN = (type(None), bool, int, float, complex, str, bytes)
+CACHED_FUNCTION = type(functools.cache(print))
 GENERATORS = (random.Random, np.random.Generator, np.random.RandomState)
 
 
@@ -64,6 +67,8 @@ class Fingerprint:
             return self._class(value)
         if isinstance(value, types.FunctionType):
             return imported_name(value) or self._function(value)
+        if isinstance(value, CACHED_FUNCTION) and not imported_name(value):
+            return self._of(value.__wrapped__)
         if isinstance(value, (staticmethod, classmethod)):
             return self._of(value.__func__)
         if isinstance(value, property):
@@ -187,7 +192,7 @@ def settings_of(env: Any) -> Iterator[tuple[str, Any]]:
     """The attributes that tell an instance from others of its class: spaces, constructor arguments, and numbers or texts that only it sets."""
     methods = [one for base in type(env).__mro__ for one in vars(base).values() if isinstance(one, types.FunctionType)]
     changing = names_in([one.__code__ for one in methods if one.__name__ != "__init__"], "STORE_ATTR")
-    arguments = {name for one in methods if one.__name__ == "__init__" for name in inspect.signature(one).parameters}
+    arguments = {name for one in methods if one.__name__ == "__init__" for name in bridge("signatures").signature(one).parameters}
     # A library's wrapper notes when it was made.
     is_installed = "-packages" in (getattr(sys.modules.get(type(env).__module__), "__file__", None) or "")
     for name, value in vars(env).items():

@@ -16,8 +16,9 @@ import types
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
+from .._spaces import bridge
 from .surroundings import are_set_by_script
-from .values import bridge, is_own
+from .values import is_own
 
 # As DIGEST_DIGITS in envs/files/limits.ts.
 FILE_DIGEST_DIGITS = 16
@@ -75,7 +76,7 @@ def _as_option(value: Any, depth: int) -> Any:
 
 def _parameters(create: Callable[..., Any]) -> list[inspect.Parameter]:
     try:
-        return list(inspect.signature(create).parameters.values())
+        return list(bridge("signatures").signature(create).parameters.values())
     except (TypeError, ValueError):
         # Native code need not have a signature.
         return [inspect.Parameter("arguments", inspect.Parameter.VAR_KEYWORD)]

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import io
 import marshal
 import pathlib
 import re
+import sys
 import types
+from collections.abc import Iterator
 from typing import Any
 
 import cloudpickle  # type: ignore[import-untyped]
 
+from .._spaces import bridge
 from .changes import Changes
-from .fingerprint import below, is_environment, names_in
-from .values import bridge, is_data, is_own, package_of
+from .fingerprint import CACHED_FUNCTION, below, imported_name, is_environment, names_in
+from .values import is_data, is_own, package_of
 
 # Attributes that a rebuilt instance has for itself: its window, and handles of what its constructor opened.
 NOT_CARRIED = re.compile(r"_ezpickle_\w+|spec|fullpath|\w*(renderer|viewer|logger)|(\w*_|physics)?(client(_?id)?|port|pid|fd|handle|process)", re.IGNORECASE)
@@ -75,6 +80,12 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         if kind is types.CodeType:
             self._note_code(value)
             return marshal.loads, (marshal.dumps(value),)
+        if kind is CACHED_FUNCTION and not imported_name(value):
+            return bridge("pickled").cached, (value.__wrapped__, value.cache_parameters())
+        if kind is functools.cached_property:
+            return kind, (value.func,), {"attrname": value.attrname}
+        if kind.__name__ == "ForwardRef":
+            return str, (value.__forward_arg__,)
         if isinstance(value, type):
             self.classes.add(value)
         if isinstance(value, (type, types.FunctionType, types.ModuleType)):
@@ -86,7 +97,11 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
             if getattr(getattr(kind, "__getstate__", None), "__qualname__", None) == "EzPickle.__getstate__":
                 state = value.__getstate__(), _parts(value, Changes([kind]), set(), 0)
                 return object.__new__, (kind,), state, None, None, bridge("life.rebuilt").rebuild
-        return super().reducer_override(value)
+        if kind is not types.FunctionType or imported_name(value):
+            return super().reducer_override(value)
+        _finish_lazy_imports(value)
+        with _readable_annotations(value):
+            return super().reducer_override(value)
 
     def _note_code(self, code: types.CodeType) -> None:
         imported = names_in([code], "IMPORT_NAME")
@@ -96,6 +111,34 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
             if isinstance(constant, types.CodeType):
                 self._note_code(constant)
             self.words.update(one for one in (constant if isinstance(constant, tuple) else [constant]) if isinstance(one, str))
+
+
+def _finish_lazy_imports(function: types.FunctionType) -> None:
+    """Imports what `function` reads from a `lazy import`, as its first call would."""
+    names = function.__globals__
+    for name in names_in([function.__code__], "LOAD_GLOBAL", "LOAD_NAME") & names.keys():
+        if isinstance(names[name], getattr(types, "LazyImportType", ())):
+            names[name] = names[name].resolve()
+
+
+@contextlib.contextmanager
+def _readable_annotations(function: types.FunctionType) -> Iterator[None]:
+    """Meanwhile, annotations that cannot be evaluated are texts. They may name a type that is imported only under TYPE_CHECKING."""
+    if sys.version_info < (3, 14):
+        yield
+        return
+    from annotationlib import Format, get_annotations
+
+    annotate = function.__annotate__
+    try:
+        get_annotations(function)
+    except Exception:  # noqa: BLE001
+        function.__annotations__ = get_annotations(function, format=Format.STRING)
+    try:
+        yield
+    finally:
+        if function.__annotate__ is not annotate:
+            function.__annotate__ = annotate
 
 
 def _parts(holder: Any, changes: Changes, seen: set[int], depth: int) -> Any:

@@ -18,14 +18,15 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from .._spaces import bridge
 from .changes import Changes
 from .files import write_whole
 from .fingerprint import Fingerprint, below, names_in
 from .origin import origin_of
-from .sameness import Sameness
+from .sameness import Sameness, is_opaque
 from .surroundings import OwnModules, is_users, registrations
 from .upgrade import as_stored, digest_lines
-from .values import bridge, is_generator
+from .values import is_data, is_generator
 
 # Hex digits of the digest in the name of the file's folder: 64 bits tell accidents apart.
 DIGEST_DIGITS = 16
@@ -160,11 +161,16 @@ def _surroundings(pickler: Any) -> tuple[list[Any], list[Any], list[Any], Change
             break
         specs.update({name: spec if can_pickle(spec) else None for name, spec in more.items()})
     changes = Changes([*pickler.classes, *own.classes()], own.trees)
-    values = list(filter(can_pickle, own.values(changes)))
+    values = []
+    for holder, name, value in own.values(changes):
+        if can_pickle((holder, name, value)):
+            values.append((holder, name, value))
+        elif name in words and own.is_replaced(holder, name, changes):
+            raise pickle.PicklingError(f"{holder.__name__}.{name}, which your script has set to a value of the type {type(value).__name__}")
     counted: list[Any] = [
         (holder.__name__, name, changes.lasting(name, value) if changes.has(holder, name) else value)
         for holder, name, value in values
-        if (name in words or isinstance(holder, type)) and own.counts(holder, name) and not is_generator(value)
+        if (name in words or isinstance(holder, type)) and own.counts(holder, name) and not is_generator(value) and (is_data(value) or not is_opaque(value))
         if not changes.has(holder, name) or changes.lasting(name, value) is not None
     ]
     carried = list(filter(None, specs.values()))

@@ -13,9 +13,9 @@ from typing import Any
 
 import numpy as np
 
+from .._spaces import bridge
 from .demonstrations import Demonstrations
 from .environment import EnvLike
-from .values import bridge
 
 # Steps after which an episode counts as endless.
 EPISODE_STEPS_MAX = 200_000

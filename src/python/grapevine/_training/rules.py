@@ -10,10 +10,10 @@ import re
 from pathlib import Path
 from typing import Any
 
+from .._spaces import bridge
 from .environment import SAME_BUILT_IN, Environment
 from .fingerprint import is_environment
 from .pickling import pickled
-from .values import bridge
 
 
 def is_rule_file(given: Any) -> bool:

@@ -14,9 +14,10 @@ from typing import Any
 
 import numpy as np
 
+from .._spaces import bridge
 from .changes import Changes, Unordered
 from .fingerprint import Fingerprint, is_environment, is_space, settings_of
-from .values import COLLECTIONS, bridge, is_data, is_generator, is_own, module_of, package_of
+from .values import COLLECTIONS, is_data, is_generator, is_own, module_of, package_of
 
 # What Gymnasium and Python note in an instance or class by themselves.
 BOOKKEEPING = ("render_mode", "_np_random", "_np_random_seed", "_cached_spec", "_saved_kwargs", "__orig_class__")
@@ -98,13 +99,13 @@ def _attributes(holder: Any) -> Iterator[tuple[str, Any]]:
     for name, value in members.items():
         is_place = isinstance(value, str) and not is_own(kind.__module__) and (name == "fullpath" or value.startswith(sys.prefix))
         is_setting = isinstance(value, int) or (isinstance(value, float) and not CLOCK.search(name))
-        if name in given or is_environment(type(value)) or not ((is_wrapper and not is_setting) or is_place or name in BOOKKEEPING or _is_opaque(value)):
+        if name in given or is_environment(type(value)) or not ((is_wrapper and not is_setting) or is_place or name in BOOKKEEPING or is_opaque(value)):
             yield name, value
 
 
-def _is_opaque(value: Any) -> bool:
+def is_opaque(value: Any) -> bool:
     """A library's object, such as a simulator or a window, whose settings cannot be told from its state."""
     if isinstance(value, (dict, *COLLECTIONS)):
-        return bool(value) and all(map(_is_opaque, value.values() if isinstance(value, dict) else value))
+        return bool(value) and all(map(is_opaque, value.values() if isinstance(value, dict) else value))
     is_known = callable(value) or isinstance(value, np.ndarray) or is_own(module_of(value)) or is_environment(type(value))
-    return not (is_known or package_of(value) == "sklearn" or is_data(value) or bridge("life.rebuilt").native_settings(value) is not None)
+    return not (is_known or package_of(value) in ("sklearn", "torch") or is_data(value) or bridge("life.rebuilt").native_settings(value) is not None)

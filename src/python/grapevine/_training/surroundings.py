@@ -8,19 +8,22 @@ import copy
 import enum
 import functools
 import importlib.util
-import re
 import sys
 import types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from .._spaces import bridge
+from .assigned import Assigned
 from .changes import Changes, functions_of
 from .fingerprint import PLAIN, imported_name
-from .values import bridge, is_data, is_own
+from .values import COLLECTIONS, is_data, is_own
 
 # A value that a module computes with one of these belongs to a process or a machine, so each worker computes its own.
 OF_MACHINE = ("environ", "getenv", "getcwd", "home", "expanduser", "__file__", "platform", "socket", "gethostname", "cpu_count", "is_available")
 OF_PROCESS = ("getpid", "time", "perf_counter", "monotonic", "now", "today", "uuid4", "tempfile", "mkdtemp", "connect", "Popen")
+
+LITERALS = (ast.Constant, ast.List, ast.Tuple, ast.Dict, ast.Set)
 
 # Bytes of an array or table that a module loads itself, above which workers load it too instead of getting a copy.
 LOADED_BYTES_MAX = 16 << 20
@@ -36,7 +39,7 @@ class OwnModules:
         self.trees: dict[types.ModuleType, Any] = {}
         self.words: set[str] = set()
         self._needed: set[str] = set()
-        self._assigned = _assigned_by_script()
+        self._assigned = Assigned()
 
     def add(self, names: Iterable[str], are_needed: bool) -> None:
         """`are_needed`: the environment cannot be defined without them. Others may or may not have been imported by now."""
@@ -55,10 +58,16 @@ class OwnModules:
     def counts(self, holder: Any, name: str) -> bool:
         """Whether a value tells environments apart. Merely importing a module that the environment would import later changes nothing."""
         module = sys.modules.get(holder.__module__) if isinstance(holder, type) else holder
-        if module not in self.trees or module.__name__ in self._needed or name in self._assigned:
+        if module not in self.trees or module.__name__ in self._needed or name in self._assigned.words:
             return True
         tree = self.trees[module] if module is holder else dict(_definitions(self.trees[module])).get(holder.__name__, ast.Pass())
         return [type(node) for one, node in _definitions(tree) if one == name] == [ast.Constant]
+
+    def is_replaced(self, holder: Any, name: str, changes: Changes) -> bool:
+        """Whether a worker would be wrong without this one of `values`, because the script has set it."""
+        module = sys.modules.get(holder.__module__) if isinstance(holder, type) else holder
+        tree = self.trees.get(module) if module is holder else None
+        return name in vars(holder) and _is_replaced(holder, name, tree or ast.Pass(), changes, self._assigned)
 
     def classes(self) -> list[type]:
         return [one for module in self.trees for one in vars(module).values() if isinstance(one, type) and one.__module__ == module.__name__]
@@ -79,7 +88,7 @@ class OwnModules:
 
 def are_set_by_script(values: Iterable[tuple[Any, str, Any]]) -> bool:
     """Whether one of `OwnModules.values` is known to differ from what an import of its module gives."""
-    assigned = _assigned_by_script()
+    assigned = Assigned().words
     return any(_is_set(holder, name, value, assigned) for holder, name, value in values)
 
 
@@ -94,21 +103,6 @@ def _is_set(holder: Any, name: str, value: object, assigned: set[str]) -> bool:
     return len(nodes) == 1 and isinstance(nodes[0], ast.Constant)
 
 
-def _assigned_by_script() -> set[str]:
-    """The names in what the script assigns to, as in `shop.RULES["fee"] = 3`."""
-    stores = [node for tree in _script() for node in ast.walk(tree) if isinstance(node, (ast.Attribute, ast.Subscript)) and isinstance(node.ctx, ast.Store)]
-    return {word for node in stores if not ast.unparse(node).startswith("self.") for word in re.findall(r"\w+", ast.unparse(node))}
-
-
-def _script() -> Iterator[ast.AST]:
-    """Or the cells of a notebook."""
-    main = sys.modules.get("__main__")
-    yield bridge("files").parse(getattr(main, "__file__", None) or "")
-    for cell in getattr(main, "_ih", ()):
-        with contextlib.suppress(SyntaxError):
-            yield ast.parse(cell)
-
-
 def _imported_modules(node: ast.Import | ast.ImportFrom, module: types.ModuleType) -> list[str]:
     if isinstance(node, ast.Import):
         return [one for alias in node.names for one in (alias.name, alias.name.partition(".")[0])]
@@ -116,7 +110,7 @@ def _imported_modules(node: ast.Import | ast.ImportFrom, module: types.ModuleTyp
     return [origin, *(f"{origin}.{alias.name}" for alias in node.names)]
 
 
-def _values(holder: Any, tree: Any, changes: Changes, assigned: set[str], local: set[str]) -> Iterator[tuple[Any, str, Any]]:
+def _values(holder: Any, tree: Any, changes: Changes, assigned: Assigned, local: set[str]) -> Iterator[tuple[Any, str, Any]]:
     sources: dict[str, list[Any]] = {}
     for name, node in _definitions(tree):
         sources.setdefault(name, []).append(node)
@@ -129,13 +123,37 @@ def _values(holder: Any, tree: Any, changes: Changes, assigned: set[str], local:
             if not issubclass(value, (enum.Enum, tuple)):
                 yield from _values(value, last, changes, assigned, local)
         elif isinstance(value, (type, types.FunctionType)):
-            if value.__module__ == "__main__" or (name in assigned and value.__name__ != name):
+            if value.__module__ == "__main__" or (name in assigned.words and value.__name__ != name):
                 yield holder, name, value
         elif not name.startswith("__") and not isinstance(last, ast.stmt) and not (len(nodes) == 1 and _is_literal(last, value)):
             is_large = isinstance(last, ast.Call) and max(sys.getsizeof(value), value.nbytes if hasattr(type(value), "nbytes") else 0) > LOADED_BYTES_MAX
             is_local = name in local and name not in (*OF_MACHINE, *OF_PROCESS)
-            if (name in assigned or not (is_local or is_large or (changes.has(holder, name) and not _was_set(name, last, value, changes)))) and is_data(value):
+            may_differ = name in assigned.words or not (is_local or is_large or (changes.has(holder, name) and not _was_set(name, last, value, changes)))
+            if (may_differ and is_data(value)) or _is_replaced(holder, name, tree, changes, assigned):
                 yield holder, name, value
+
+
+def _is_replaced(holder: Any, name: str, tree: ast.AST, changes: Changes, assigned: Assigned) -> bool:
+    """Whether the script is known to have set this value, itself or through a function of the module such as `load_prices()`."""
+    if changes.has(holder, name):
+        return False
+    if assigned.has(holder, name):
+        return True
+    definitions = list(_definitions(tree))
+    nodes = [node for one, node in definitions if one == name]
+    if len(nodes) != 1 or not isinstance(nodes[0], LITERALS) or isinstance(vars(holder)[name], (*PLAIN, dict, *COLLECTIONS)):
+        return False
+    # The import itself may have called a function that sets it.
+    called = {word for node in _at_import(tree) for word in _words(node)}
+    return not any(isinstance(node, ast.FunctionDef) and one in called for one, node in definitions)
+
+
+def _at_import(node: ast.AST) -> Iterator[ast.AST]:
+    """`node` and all below it, without the bodies of functions."""
+    yield node
+    for child in ast.iter_child_nodes(node):
+        if not isinstance(child, (ast.FunctionDef, ast.Lambda)):
+            yield from _at_import(child)
 
 
 def _was_set(name: str, node: Any, value: object, changes: Changes) -> bool:

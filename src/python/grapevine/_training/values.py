@@ -5,7 +5,6 @@ from __future__ import annotations
 import collections
 import enum
 import functools
-import importlib
 import os
 import pathlib
 import random
@@ -15,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from .._spaces import find_bridge
+from .._spaces import bridge
 from .fingerprint import PLAIN, is_environment, is_space
 
 COLLECTIONS = (list, tuple, set, frozenset, collections.deque)
@@ -25,12 +24,6 @@ HOLDERS = ("SimpleNamespace", "Namespace", "UserDict", "UserList", "ChainMap", "
 
 # All objects of these packages are data.
 DATA_PACKAGES = ("datetime", "decimal", "fractions", "pandas", "polars", "scipy", "omegaconf", "array", "networkx")
-
-
-@functools.cache
-def bridge(module: str) -> Any:
-    find_bridge()
-    return importlib.import_module(f"grapevine_bridge.{module}")
 
 
 def module_of(value: object) -> str:
@@ -67,7 +60,7 @@ def is_data(value: Any, seen: set[int] | None = None) -> bool:
     seen.add(id(value))
     if isinstance(value, (dict, *COLLECTIONS)):
         parts = [*value, *value.values()] if isinstance(value, dict) else value
-    elif isinstance(value, types.MappingProxyType):
+    elif isinstance(value, types.MappingProxyType) or type(value).__name__ == "frozendict":
         parts = [dict(value)]
     elif isinstance(value, types.FunctionType):
         parts = [cell.cell_contents for cell in value.__closure__ or () if cell != types.CellType()]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import copy
+import functools
 import importlib
 import io
 import os
@@ -78,6 +79,11 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
         return env
 
     return make
+
+
+def cached(function: Callable[..., Any], parameters: dict[str, Any]) -> Any:
+    """A script's function under `functools.cache` or `lru_cache`, with an empty cache. Pickles name this function."""
+    return functools.lru_cache(**parameters)(function)
 
 
 class _Unpickler(pickle.Unpickler):

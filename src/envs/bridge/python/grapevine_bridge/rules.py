@@ -16,6 +16,7 @@ from typing import Any
 import numpy as np
 
 from .refusal import Refusal, reason_of
+from .signatures import signature
 
 #: From an observation and a function that gives its action mask, to the action.
 Player = Callable[[Any, Callable[[], Any]], Any]
@@ -36,7 +37,7 @@ def player(rule: Any) -> Player:
     act = acting(rule)
     assert act is not None
     try:
-        taken = set(inspect.signature(act).parameters)
+        taken = set(signature(act).parameters)
     except ValueError:
         taken = set()
     predicts = {"state", "episode_start", "deterministic"} <= taken
@@ -118,7 +119,7 @@ def loaded(path: str, name: str | None, env: Any) -> Any:
 def _created(kind: type, env: Any) -> Any:
     """A constructor gets the environment if it requires one. A default may stand for a model that the rule makes itself."""
     try:
-        parameters = inspect.signature(kind).parameters
+        parameters = signature(kind).parameters
     except ValueError:
         return kind()
     name = next((name for name in ENV_PARAMETERS if name in parameters and parameters[name].default is inspect.Parameter.empty), None)

@@ -18,6 +18,7 @@ from .base_task import Task
 from .life.chance import seed_globals
 from .known import packages_of
 from .refusal import Refusal, reason_of
+from .signatures import signature
 from .vectors.layers import has_base, is_vector_class
 
 
@@ -175,7 +176,7 @@ def limited(gymnasium, env, limit):
 def register_own(module):
     """Some register their environments in a function of that name, for Gymnasium to call as a plugin; since 1.0 it calls none."""
     register = getattr(module, "register", None)
-    if inspect.isfunction(register) and register.__module__ == module.__name__ and not inspect.signature(register).parameters:
+    if inspect.isfunction(register) and register.__module__ == module.__name__ and not signature(register).parameters:
         register()
 
 

@@ -5,7 +5,6 @@ A world has `names` and their `spaces`; `seats` says which of them each of its r
 terminated or truncated; it may enter late, leave early and come back. The episode is over when nobody is present.
 """
 
-import inspect
 from collections.abc import Mapping
 
 import gymnasium
@@ -14,6 +13,7 @@ from .agents.cycles import Cycles
 from .agents.games import GameWorld
 from .mask_sources import METHOD
 from .refusal import Refusal, Trouble
+from .signatures import signature
 from .vectors.drivers import Driver
 from .vectors.layers import is_pool, is_vector_class
 
@@ -77,7 +77,7 @@ class SharedWorld:
         found = getattr(self.env, METHOD, None) or getattr(getattr(self.env, "unwrapped", None), METHOD, None)
         if not callable(found):
             return None
-        if inspect.signature(found).parameters:
+        if signature(found).parameters:
             return lambda agent: found(self.names[agent]) if self.present[agent] else None
 
         def mask_of(agent):

@@ -6,12 +6,12 @@ The reward of a step is the mover's. Raises NotZeroSum for a move.
 from __future__ import annotations
 
 import contextlib
-import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..mask_sources import METHOD
 from ..refusal import Refusal, Trouble
+from ..signatures import signature
 from .payments import Payments, is_zero_sum
 
 
@@ -46,7 +46,7 @@ class GameWorld:
         found = getattr(self.env, METHOD, None) or getattr(getattr(self.env, "unwrapped", None), METHOD, None)
         if not callable(found):
             return None
-        takes_name = bool(inspect.signature(found).parameters)
+        takes_name = bool(signature(found).parameters)
 
         def mask_of(seat: int) -> Any:
             name = self.names[seat]

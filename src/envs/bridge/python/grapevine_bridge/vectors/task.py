@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..base_task import Task
+from ..signatures import signature
 from .drivers import WITHOUT_SUPERSUIT, Driver, driver_of, refusal
 
 # The environments of a vector that is only described and timed. More would cost seconds where each has its own process.
@@ -37,7 +37,7 @@ class VectorTask(Task):
 
 def takes_count(create: Callable[..., Any]) -> bool:
     try:
-        inspect.signature(create).bind_partial(TRIAL_SIZE)
+        signature(create).bind_partial(TRIAL_SIZE)
     except TypeError:
         return False
     except ValueError:
