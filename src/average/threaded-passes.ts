@@ -5,10 +5,11 @@
  * A frame is a message with a peer's parameters, which a codec compresses into the frame's payload. `[n]` marks a vector with one value per
  * parameter.
  */
+
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Moments } from '../ports/replica.ts'
 import type { Pass } from '../ports/workers.ts'
-import { equalBytes } from '../util/bytes.ts'
 import { allocateFloats, copyFloats } from '../util/memory.ts'
 import { sha256 } from '../util/sha256.ts'
 import { encodeFrameWith, type Frame } from '../wire/frame.ts'

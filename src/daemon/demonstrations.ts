@@ -5,6 +5,7 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { describedVector } from '../envs/fit/described.ts'
 import { offsetsIn } from '../envs/fit/offsets.ts'
 import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
@@ -34,7 +35,6 @@ import { readDemonstrations } from '../saved/demonstrations.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { digitsOf } from '../store/numbered-files.ts'
 import { assignedName, byCaller, flag } from '../util/advice.ts'
-import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { product } from '../util/shapes.ts'
 

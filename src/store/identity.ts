@@ -2,9 +2,11 @@
  * A peer's identity: the 32-byte seed of its Ed25519 key (RFC 8032), stored in `identity.key` and readable only by its owner. The first
  * four bytes of the seed's SHA-256 follow the seed, so that a damaged file is not mistaken for a different identity.
  */
+
+import { equals as equalBytes } from 'uint8arrays/equals'
 import type { Random } from '../ports/random.ts'
 import type { Storage } from '../ports/storage.ts'
-import { equalBytes, joined } from '../util/bytes.ts'
+import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256 } from '../util/sha256.ts'
 

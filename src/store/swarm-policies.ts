@@ -3,10 +3,11 @@
  * only a hint, so an unreadable list counts as empty. `PEER.safetensors` is each peer's best checkpoint, without the state that only
  * training needs. In a hyperparameter search, it includes that peer's candidates.
  */
+
+import { equals as equalBytes } from 'uint8arrays/equals'
 import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/replica.ts'
 import type { Storage } from '../ports/storage.ts'
-import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 import { decodeManifest, requireOwn, runId } from '../wire/manifest.ts'

@@ -7,6 +7,7 @@
  */
 
 import { decode, encode } from 'cborg'
+import { equals as equalBytes } from 'uint8arrays/equals'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
@@ -15,7 +16,6 @@ import type { NetworkSpec } from '../ports/model.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { MomentsPolicy } from '../ports/replica.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
-import { equalBytes } from '../util/bytes.ts'
 import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'

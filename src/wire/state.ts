@@ -17,7 +17,8 @@
  * Layout: one byte for the kind, then the fields, little-endian.
  */
 
-import { equalBytes, joined } from '../util/bytes.ts'
+import { equals as equalBytes } from 'uint8arrays/equals'
+import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
 import { decodeWhole, type Reader, Writer } from './binary.ts'

@@ -6,11 +6,11 @@
  * A snapshot's `version` is its update count. An offer is the source peer's description of a snapshot: its size and digests.
  */
 
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Sketcher } from '../../average/sketch.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Replica } from '../../ports/replica.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { runId } from '../../wire/manifest.ts'

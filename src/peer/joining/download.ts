@@ -8,10 +8,11 @@
  */
 
 import { pipe } from 'it-pipe'
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Clock } from '../../ports/clock.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
-import { equalBytes, joined } from '../../util/bytes.ts'
+import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256 } from '../../util/sha256.ts'
 import { MAX_RESPONSE_BYTES, PROGRESS_BYTES, PROGRESS_MS, RANGE_BYTES } from '../../wire/limits.ts'

@@ -5,9 +5,9 @@
  * In an offer or a request, the field `body` is the digest that identifies those bytes.
  */
 
+import { equals as equalBytes } from 'uint8arrays/equals'
 import type { Replica } from '../../ports/replica.ts'
 import type { Compute, FrozenReplica } from '../../ports/workers.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { bodyDigest, chunkBytes, type Offer, type StateRefusal, type StateRequest, type StateResponse } from '../../wire/state.ts'
 
 export interface Offered {

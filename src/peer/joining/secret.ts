@@ -3,13 +3,14 @@
  * it, a joiner takes it from the invite token, and both store it in the data folder. In a run that stays on one machine, a joiner without a
  * token takes it from its source peer, if the same user started that one. Any other peer that joined by a plain address has no secret.
  */
+
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { fromString } from 'uint8arrays/from-string'
 import type { PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { RunChoice } from '../../settings/run-choice.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadRunSecret, saveRunSecret } from '../../store/run-secret.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { RUN_SECRET_BYTES } from '../../wire/limits.ts'
 import type { TrustedPeers } from '../membership/trusted.ts'

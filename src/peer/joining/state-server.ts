@@ -4,11 +4,11 @@
  * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  */
 
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { privateOptions } from '../../envs/privacy/arguments.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'

@@ -5,9 +5,10 @@
  *
  * `view()` lists the live peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
+
+import { equals as equalBytes } from 'uint8arrays/equals'
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import {
   decodeExperienceResponse,

@@ -13,11 +13,11 @@
  *    contains other coordinates than the frame that it is compared with.
  */
 
+import { equals as equalBytes } from 'uint8arrays/equals'
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
 import { type InspectedPayload, inspectPayload, payloadPass } from '../../../average/threaded-passes.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Moments } from '../../../ports/replica.ts'
-import { equalBytes } from '../../../util/bytes.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { allocateFloats, giveBack, reuseFloats } from '../../../util/memory.ts'
 import { decodeFrame, type Frame } from '../../../wire/frame.ts'
