@@ -39,7 +39,8 @@ export const study: Study<RaceRun> = {
   overall(rows) {
     const races = rows.flatMap((row) => {
       const alone = rows.find(({ task, side }) => task === row.task && side === 'one')?.results
-      return alone ? { ...row, alone } : []
+      // A run that is only long enough to time its start has no evaluations.
+      return alone && [...alone, ...row.results].every(({ curve }) => curve?.length) ? { ...row, alone } : []
     })
     const columns = ['task', 'side', 'threshold', 'seconds of one peer', 'seconds', 'times sooner', 'with start-up']
     return {
