@@ -29,8 +29,8 @@ const VALUE_MS = 0.000_035
 const SNAPSHOT_COST = 4
 
 /**
- * The share by which gossip needs more steps than a group for the same return, for each doubling of the peers. Four real peers needed 1.2
- * times the steps of a group with one learner's rollout (scripts/bench/own-machines.ts).
+ * The share by which gossip needs more steps than a group for the same return, for each doubling of the peers. It is an estimate: on two
+ * tasks real peers need no more steps (scripts/bench/own-machines.ts), but gossip ends lower on average (scripts/bench/worth.ts).
  */
 const GOSSIP_STEPS_PER_DOUBLING = 0.1
 
