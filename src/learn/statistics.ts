@@ -94,7 +94,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'fraction',
     cleanRl: 'losses/clipfrac',
   },
-  'train/clip_range': { meaning: 'epsilon of the clipped surrogate, where its schedule stands', unit: '1' },
+  'train/clip_range': { meaning: 'epsilon of the clipped surrogate, where its schedule stands, times the widening in a swarm', unit: '1' },
   'train/policy_learning_rate': { meaning: "the policy's learning rate, where adaptiveKl lowers it", unit: '1' },
   'train/gamma': { meaning: 'discount factor, which may rise during the run', unit: '1' },
   'train/gae_lambda': { meaning: 'lambda of the advantages, where PPO adapts', unit: '1' },

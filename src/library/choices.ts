@@ -155,7 +155,7 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   readonly init?: 'shared' | 'independent'
   /** With --learning off: size of a replica (1000). */
   readonly dim?: number
-  /** Virtual time of one update (1ms). */
+  /** Virtual time of one update (1ms; PPO in free mode: 2,000 steps a second). */
   readonly updateTime?: string
   /** Probability that a message or exchange fails (0). */
   readonly loss?: number

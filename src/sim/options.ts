@@ -9,6 +9,7 @@
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { chooseCooperation } from '../cooperation/choose.ts'
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import type { Replica } from '../ports/replica.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { hasEvalEnv } from '../settings/eval-env.ts'
@@ -19,7 +20,7 @@ import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { usageError } from '../util/errors.ts'
 import { needsNetworkTime, type OwnFlags, type ParsedFlags, parseFlags } from './flags.ts'
 import { DEFAULT_LATENCY_MS, DEFAULT_UPDATE_MS, MAX_ROUNDS } from './limits.ts'
-import { endingAfter, SEARCH_STEPS_PER_SECOND, stepsPerUpdate, updateMsForShares } from './pace.ts'
+import { endingAfter, SEARCH_STEPS_PER_SECOND, stepsPerUpdate, updateMsForRollouts, updateMsForShares } from './pace.ts'
 import { hasShares, type ScenarioStep } from './scenario.ts'
 
 export type Mode = 'lockstep' | 'free'
@@ -105,6 +106,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const { rounds, untilSteps, plannedSteps, plannedStepsPerPeer } = resolveLength(parsed, training)
   const newRun = adaptRun(peer, given, set, rounds)
   const learning = given.learning !== 'off'
+  const mode = chooseMode(given, newRun)
   return {
     nodes,
     rounds,
@@ -112,12 +114,12 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     ...(untilSteps && { untilSteps }),
     ...(plannedSteps > 0 && { plannedSteps }),
     strict: given.strict ?? false,
-    mode: chooseMode(given, newRun),
+    mode,
     learning,
     init: given.init ?? 'shared',
     dimension: learning ? null : (given.dim ?? (startFlags.env === undefined ? DEFAULT_DIMENSION : null)),
     graph: checkGraph(newRun, nodes),
-    updateMs: given['update-time'] ?? defaultUpdateMs(peer, scenario, rounds, plannedStepsPerPeer),
+    updateMs: given['update-time'] ?? defaultUpdateMs(peer, scenario, rounds, plannedStepsPerPeer, learning && mode === 'free'),
     loss: given.loss ?? 0,
     delayRounds: given.delay ?? null,
     latencyMs: given.latency ?? [DEFAULT_LATENCY_MS, DEFAULT_LATENCY_MS],
@@ -199,12 +201,19 @@ function checkGraph({ partner }: NewRun, nodes: number): boolean {
   return graph !== null
 }
 
-/** Unless the user limits the step rate, updates are slowed for a search, and for a scenario whose times are percentages of the run. */
-function defaultUpdateMs(peer: SimulateSettings['peer'], scenario: readonly ScenarioStep[], rounds: number, stepsPerPeer: number): number {
+/** Unless the user limits the step rate, updates are slowed where peers need time for their messages (pace.ts). */
+function defaultUpdateMs(
+  peer: SimulateSettings['peer'],
+  scenario: readonly ScenarioStep[],
+  rounds: number,
+  stepsPerPeer: number,
+  learnsFreely: boolean,
+): number {
   const { newRun } = peer.run
   if (peer.maxStepsPerSecond !== null) return DEFAULT_UPDATE_MS
   if (newRun.search !== undefined) return (1_000 * stepsPerUpdate(newRun)) / SEARCH_STEPS_PER_SECOND
-  return hasShares(scenario) ? updateMsForShares(newRun, rounds, stepsPerPeer) : DEFAULT_UPDATE_MS
+  if (hasShares(scenario)) return updateMsForShares(newRun, rounds, stepsPerPeer)
+  return learnsFreely && algorithmNamed(newRun.algorithm).shrinks ? updateMsForRollouts(newRun) : DEFAULT_UPDATE_MS
 }
 
 /**

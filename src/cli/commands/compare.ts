@@ -44,7 +44,7 @@ const FLAGS: readonly [string, string][] = [
   ['--hostile <n:kind>', 'make this many peers attack, such as 1:sign-flip'],
   ['--scenario <file>', 'YAML file of faults and their times'],
   ['--mode <name>', 'lockstep or free (free where time matters)'],
-  ['--update-time <t>', 'virtual time of one update (1ms)'],
+  ['--update-time <t>', 'virtual time of one update (1ms; PPO in free mode: 2,000 steps a second)'],
   ['--results <file>', 'file that stores results for reuse (compare.jsonl)'],
   ['--csv <file>', 'write every evaluation as a table'],
   ['--svg <file>', 'draw the learning curves'],

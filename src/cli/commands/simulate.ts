@@ -21,7 +21,7 @@ const FLAGS: readonly [string, string][] = [
   ['--learning <on|off>', 'off: averaging only (on)'],
   ['--init <name>', 'shared, or independent: N(0,1) each (shared)'],
   ['--dim <n>', 'with --learning off: size of a replica (1000)'],
-  ['--update-time <t>', 'virtual time of one update (1ms)'],
+  ['--update-time <t>', 'virtual time of one update (1ms; PPO in free mode: 2,000 steps a second)'],
   ['--loss <p>', 'probability that a message or exchange fails (0)'],
   ['--delay <rounds>', 'push-sum in lock step: delay in rounds, 2 or 1-4'],
   ['--latency <t>', 'latency between peers: 20ms, or 10ms-50ms'],
