@@ -4,7 +4,7 @@ import { choicesOf, sizeOf } from './spaces.ts'
 import type { ActionMasks, Movers, Space, VectorBuffers, VectorEnvironment } from './types.ts'
 
 /** Allocates the arrays that `environment.step` writes into. `observations` is also used for `reset`. */
-export function allocateBuffers({ count, observationSpace }: VectorEnvironment): VectorBuffers {
+export function allocateBuffers({ count, observationSpace }: Pick<VectorEnvironment, 'count' | 'observationSpace'>): VectorBuffers {
   const length = count * sizeOf(observationSpace)
   return {
     observations: new Float32Array(length),

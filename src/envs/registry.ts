@@ -12,20 +12,22 @@ import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
 import { offsetsIn } from './fit/offsets.ts'
 import { PART_ORDER, PARTS_LEFT_OUT } from './fit/order.ts'
+import { inlineChannels } from './host/inline.ts'
+import type { Channels, Server } from './host/protocol.ts'
+import { type Supervision, supervisedVector } from './host/supervisor.ts'
 import { hasIndex, USE } from './indexed.ts'
+import { InstanceServer, type Serving } from './javascript/server.ts'
+import { VectorServer } from './javascript/vector-server.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { AnyEnvironment } from './module/declared.ts'
-import { allInstances, anotherOr, factoryOf, ownInstance, ownVector } from './module/instance.ts'
+import { allInstances, anotherOr, closingOnError, factoryOf, ownInstance, ownVector } from './module/instance.ts'
 import { ONE_AGENT } from './module/turns.ts'
 import { type Options, wrongOption } from './options.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { RULE } from './rules/option.ts'
 import { ruled } from './rules/ruled.ts'
-import { vectorOfSingles } from './singles/from-singles.ts'
-import { mendedVector } from './singles/mended-vector.ts'
-import { Mended } from './singles/mending.ts'
 import { RESTS, Resting } from './singles/resting.ts'
 import { TimeLimited } from './singles/time-limit.ts'
 import { type Traits, traitsOf } from './singles/traits.ts'
@@ -34,7 +36,7 @@ import { gymnasiumId, markCustom, sourceOf } from './source.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from './trials/option.ts'
 import { inTrials } from './trials/trials.ts'
 import { type Keeping, keepingOf, keepingVariant } from './trials/variant.ts'
-import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
+import type { Environment, EnvironmentSpec, VectorEnvironment } from './types.ts'
 
 /** Creates one environment, without a time limit. */
 export type EnvironmentFactory = (options: Options) => Environment
@@ -88,8 +90,7 @@ export function registerEnv(id: string, entry: CustomFactory | CustomClass | Env
     ...(makeVector === undefined
       ? {}
       : {
-          makeVector: (count, options, limit, tell) =>
-            ownVector({ ...defaults, ...options }, (own) => makeVector.call(given, count, own, limit, tell)),
+          makeVector: (count, options, limit) => ownVector({ ...defaults, ...options }, (own) => makeVector.call(given, count, own, limit)),
         }),
   })
 }
@@ -186,7 +187,7 @@ function keepsByReset(id: string, options: Options): boolean {
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
   // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered or left out,
   // and no offset can be subtracted before they are rounded.
-  if ((PART_ORDER in options || PARTS_LEFT_OUT in options || offsetsIn(options).length > 0) && !sourceOf(spec.id).inPython) return false
+  if (PART_ORDER in options || PARTS_LEFT_OUT in options || offsetsIn(options).length > 0) return false
   // An evaluation gives each episode a seed of its own, and a custom `makeVector` takes only one for all its rows.
   if (RESTS in options && sourceOf(spec.id).kind === 'module') return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
@@ -201,61 +202,48 @@ export const OWN_THREADS = Number.POSITIVE_INFINITY
 
 /**
  * Creates `count` environments as one vector environment with the time limit. The vector has one row per agent of each environment. If
- * `faults` is given, an instance that throws is reported to `faults` and recreated; otherwise the error is passed on. `workers` is the
- * number of threads that share the instances if `stepsInThreads`; with 1 the instances step in this thread. With the option
- * `trialEpisodes`, that many episodes appear to the caller as one episode (trials/trials.ts).
+ * `faults` is given, a fault is reported to it and mended (host/supervisor.ts); otherwise it is thrown. `workers` is the number of threads
+ * that share the instances if `stepsInThreads`; with 1 the instances step in this thread. With the option `trialEpisodes`, that many
+ * episodes appear to the caller as one episode (trials/trials.ts).
  */
-export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
+export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: Supervision, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
   if (!Number.isInteger(count) || count < 1 || count * (spec.agents ?? 1) > VECTOR_ROWS_MAX)
     throw new GrapevineError('shape', 'local', `A vector environment has 1 to ${VECTOR_ROWS_MAX} rows, but ${count} were asked for.`, {
       count,
     })
-  return inTrials(vectorOfEpisodes(spec, count, options, faults, workers), id, options)
-}
-
-function vectorOfEpisodes(
-  spec: EnvironmentSpec,
-  count: number,
-  options: Options,
-  faults: FaultTeller | undefined,
-  workers: number,
-): VectorEnvironment {
-  const { id } = spec
   const { limit, rest } = splitLimit(spec, options)
-  if (hasVectorForm(spec, options)) {
-    if (faults === undefined) return withTeam(spec.makeVector!(count, rest, limit), count)
-    const tell = faults.tell.bind(faults)
-    const vector = sourceOf(id).bundled
-      ? spec.makeVector!(count, rest, limit, tell)
-      : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
-    return withTeam(vector, count)
+  const makeVector = hasVectorForm(spec, options) ? () => withTeam(spec.makeVector!(count, rest, limit), count) : null
+  if (makeVector !== null && (faults === undefined || sourceOf(id).bundled)) return inTrials(makeVector(), id, options)
+  const open = (): Channels => {
+    if (spec.inProcesses !== undefined) return spec.inProcesses(count, rest, limit)
+    if (makeVector !== null) return inlineChannels(new VectorServer(makeVector))
+    const make = (): Environment => makeEnv(id, withoutUse(options))
+    const { stepped, hangMs } = faults ?? {}
+    if (spec.inThreads !== undefined && (workers === OWN_THREADS || Math.min(workers, count) > 1))
+      return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), stepped, hangMs })
+    // For a module, probe for action masks first, so that the probing instance is closed before the others are created. The instances may
+    // all need the same port.
+    if (spec.files !== undefined) masked(spec, options, make)
+    const isMasked = (first: Environment) => masked(spec, options, () => anotherOr(make, first))
+    return inlineChannels(instanceServer(id, Array(count).fill(options), isMasked, { stepped }))
   }
-  const make = (): Environment => makeEnv(id, withoutUse(options))
-  if (spec.inThreads !== undefined && (workers === OWN_THREADS || Math.min(workers, count) > 1))
-    return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
-  // For a custom JavaScript environment, probe for action masks first, so that the probing instance is closed before the others are
-  // created. The instances may all need the same port.
-  if (spec.files !== undefined) masked(spec, options, make)
-  return vectorOfInstances(id, Array(count).fill(options), (first) => masked(spec, options, () => anotherOr(make, first)), faults)
+  return inTrials(supervisedVector({ id, isIndexed: hasIndex(options), open }, faults), id, options)
 }
 
 /**
- * Creates a vector environment with one instance for each entry of `options`, stepped in this thread. `isMasked` gets the first instance,
- * and says whether the environment gives action masks.
+ * Creates one instance for each entry of `options` in this thread, and their server. `isMasked` gets the first instance, and says whether
+ * the environment gives action masks.
  */
-export function vectorOfInstances(
+export function instanceServer(
   id: string,
   options: readonly Options[],
   isMasked: (first: Environment) => boolean,
-  faults?: FaultTeller,
-): VectorEnvironment {
-  const makeRow = (row: number): Environment => {
-    const make = () => makeEnv(id, options[row])
-    return faults === undefined ? make() : new Mended(make, `Environment ${faults.first + row} of ${id}`, faults)
-  }
-  const singles = allInstances(id, options.length, makeRow, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!), hasIndex(options))
-  return vectorOfSingles(singles, () => isMasked(singles[0]!))
+  serving: Pick<Serving, 'stepped' | 'share'> = {},
+): Server {
+  const remake = (i: number): Environment => makeEnv(id, options[i])
+  const instances = allInstances(id, options.length, remake, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!), hasIndex(options))
+  return new InstanceServer(instances, { ...serving, remake, masked: closingOnError(instances, () => isMasked(instances[0]!)) })
 }
 
 /**

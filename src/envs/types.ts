@@ -9,6 +9,7 @@ import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
+import type { Channels } from './host/protocol.ts'
 import type { Glimpse } from './module/content-types.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
@@ -396,6 +397,8 @@ export interface VectorEnvironment {
 export interface FaultFacts {
   /** What an instance of this thread threw. */
   readonly thrown?: unknown
+  /** True if a Python environment raised an exception, and false if it returned a bad value. */
+  readonly isRaised?: boolean
   /** The deadline that a call has missed, in milliseconds. */
   readonly silentMs?: number | undefined
 }
@@ -411,7 +414,9 @@ export interface FaultTeller {
    */
   readonly warn?: Warn
   /** Called after each successful step of each instance. */
-  stepped?(): void
+  readonly stepped?: (() => void) | undefined
+  /** The time that a worker thread has for one call, if that is not STEP_TIMEOUT_MS. */
+  readonly hangMs?: number
 }
 
 /**
@@ -424,8 +429,8 @@ export interface ThreadedJob {
   readonly options: Readonly<Record<string, unknown>>
   readonly masked: boolean
   readonly workers: number
-  /** If absent, an instance that throws is not recreated. */
-  readonly faults: FaultTeller | undefined
+  readonly stepped?: FaultTeller['stepped']
+  readonly hangMs?: number | undefined
 }
 
 /**
@@ -513,8 +518,10 @@ export interface EnvironmentSpec {
   readonly solvable?: SolvableGame
   /** Lists a custom environment's files. Absent if the environment is built in, or was registered by a program. */
   readonly files?: FileSource
-  /** Creates a vector environment whose instances are spread over threads. Absent if other threads cannot create the instances. */
-  readonly inThreads?: (job: ThreadedJob) => VectorEnvironment
+  /** Spreads instances over threads. Absent if other threads cannot create them. */
+  readonly inThreads?: (job: ThreadedJob) => Channels
+  /** Spreads the instances of a Python environment over processes. The arguments are those of `makeVector`. */
+  readonly inProcesses?: (count: number, options: Readonly<Record<string, unknown>>, maxEpisodeSteps: number | null) => Channels
   /**
    * True for an asynchronous environment whose instances live in another thread, where their calls are awaited concurrently
    * (platform/node/modules/remote).
@@ -524,15 +531,9 @@ export interface EnvironmentSpec {
   make(options: Readonly<Record<string, unknown>>): Environment
   /**
    * Creates a fast vector form, which itself truncates episodes after `maxEpisodeSteps` (null: never). Without this method, the registry
-   * builds a vector from `make`. `tell` gets a message for each environment that failed and was recreated; a vector without such recovery
-   * throws instead.
+   * builds a vector from `make`.
    */
-  makeVector?(
-    count: number,
-    options: Readonly<Record<string, unknown>>,
-    maxEpisodeSteps: number | null,
-    tell?: FaultTeller['tell'],
-  ): VectorEnvironment
+  makeVector?(count: number, options: Readonly<Record<string, unknown>>, maxEpisodeSteps: number | null): VectorEnvironment
 }
 
 /**

@@ -4,13 +4,13 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
-import type { Outage } from '../envs/outage/outage.ts'
-import { closeBroken } from '../envs/singles/patience.ts'
+import { closeBroken, created } from '../envs/host/fault-texts.ts'
+import type { Outage } from '../envs/host/outage/outage.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Normaliser, Replica } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { created, type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
+import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
 import { Evaluator } from './evaluate/evaluate.ts'
 import type { PlayedVector } from './evaluate/match.ts'

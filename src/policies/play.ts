@@ -1,11 +1,12 @@
 /** Renders one episode of a trained policy as images. */
 
 import type { Engine } from '../engines/engine.ts'
+import { UNHEARD } from '../envs/host/supervisor.ts'
+import { vectorOfSingles } from '../envs/javascript/vector.ts'
 import { type Picture, withAspect } from '../envs/picture.ts'
 import { rasterise } from '../envs/raster.ts'
 import { findEnvironment, makeEnv } from '../envs/registry.ts'
 import { seedsFrom } from '../envs/seeds.ts'
-import { vectorOfSingles } from '../envs/singles/from-singles.ts'
 import { choicesOf } from '../envs/spaces.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import { inTrials } from '../envs/trials/trials.ts'
@@ -48,19 +49,22 @@ export function* playPictures(
 ): Generator<Uint8Array, PlayedEpisode> {
   const { environment, network } = policy.facts
   const { id, options } = environment
-  const single = makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
+  const make = () => makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
+  const single = make()
   let runner: EpisodeRunner | undefined
   try {
     if (single.render === undefined) throw new GrapevineError('no_picture', 'local', `Environment ${id} does not render; leave out --gif.`)
     let picture: Picture
     let ended: PlayedEpisode | null = null
     // A vector environment resets within the step that ends an episode, so the frame is rendered inside that step, before the reset.
-    const filmed = afterEachStep(single, () => (picture = single.render!()))
-    // Any environment with discrete actions is treated as masked; if its `info` has no mask, all actions are allowed. The last argument
+    const unused = [afterEachStep(single, () => (picture = single.render!()))]
+    // Any environment with discrete actions is treated as masked; if its `info` has no mask, all actions are allowed. `asTeam`
     // gives the vector the multi-agent interface, which reports the end of a whole game. Losing a life in Atari then does not end the
     // recording, just as it does not end an evaluation episode. Meta-learning trials (several episodes of one task) do not use that
     // interface.
-    const episodes = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, !hasTrials(options))
+    const serving = { masked: choicesOf(single.actionSpace) > 0, asTeam: !hasTrials(options) }
+    // A fault ends the episode, and with it the recording.
+    const episodes = vectorOfSingles(id, () => unused.pop() ?? make(), serving, UNHEARD)
     const vector = inTrials(episodes, id, options)
     runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {
       ended = { episodeReturn, steps, isOver: true }

@@ -3,7 +3,7 @@
  * faults. One round of the simulation is the time that `period` updates take, where `period` is the run's number of updates between
  * averaging steps. If the step rate is limited, these are the updates of the first peer that is neither down nor paused.
  */
-import { isEnvironmentGivenUp } from '../envs/singles/patience.ts'
+import { isEnvironmentGivenUp } from '../envs/host/fault-texts.ts'
 import { seededRandom } from '../util/random.ts'
 import type { VirtualClock } from './clock.ts'
 import { Faults } from './faults.ts'

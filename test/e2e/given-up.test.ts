@@ -9,7 +9,7 @@ const DEADLINE_MS = 60_000
 test('a run that its environment ended is not said to go on', async (context) => {
   const daemon = TestDaemon.spawn(context, ['start', '--env', join(import.meta.dirname, '../support/breaking-env.ts')])
   const error = await daemon.event('error', DEADLINE_MS)
-  assert.match(error.message, /is given up because it failed 101 times in a row, at last with "the door is stuck"/)
+  assert.match(error.message, /is given up because it failed 101 times in a row, at last because it threw "the door is stuck"/)
   assert.equal((await daemon.ended).code, 1)
   const told = daemon.events.slice(daemon.events.indexOf(error) + 1)
   assert.deepEqual(

@@ -86,7 +86,10 @@ function watched(makeVector: (count: number) => VectorEnvironment, count: number
 
 test('a vector form that throws, or gives what nobody can learn from, costs its rows their episodes and is made anew', () => {
   const faults: readonly [spoil: (step: number, rewards: Float32Array) => unknown, reason: RegExp][] = [
-    [(step) => assert.notEqual(step, 3, 'the third is stuck'), /^The vector form of Test\/Rows-v0 was recreated: the third is stuck\.$/],
+    [
+      (step) => assert.notEqual(step, 3, 'the third is stuck'),
+      /^The vector environment Test\/Rows-v0 threw "the third is stuck"; it was recreated and all its episodes were cut\.$/,
+    ],
     [(step, rewards) => step === 3 && rewards.fill(Number.NaN, 1), /gives the reward NaN, which nobody can learn from/],
     [(step) => (step === 3 ? Promise.resolve() : undefined), /step\(\) returned a promise, and nobody waits for it/],
   ]
@@ -149,7 +152,7 @@ test('a vector form that does nothing but throw is given up', () => {
   for (let fault = 0; fault < 5; fault++) step()
   assert.throws(step, {
     code: 'environment_failed',
-    message: /^The vector form of Test\/Rows-v0 is given up because it failed 6 times in a row/,
+    message: /^The vector environment Test\/Rows-v0 is given up because it failed 6 times in a row/,
   })
   assert.equal(told.length, 5)
 })

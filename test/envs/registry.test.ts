@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { vectorOfSingles } from '../../src/envs/javascript/vector.ts'
 import { VECTOR_ROWS_MAX } from '../../src/envs/limits.ts'
 import { findEnvironment, listEnvironments, makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { vectorOfSingles } from '../../src/envs/singles/from-singles.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Environment } from '../../src/envs/types.ts'
 
@@ -125,5 +125,8 @@ test('actions out of range, options unknown and counts out of bounds are refused
     code: 'environment_id',
     message: 'An environment id may hold up to 100 letters, digits and _ . : / -, so "no spaces" is none.',
   })
-  assert.throws(() => vectorOfSingles([]), { code: 'shape', message: 'A vector environment needs at least one environment.' })
+  assert.throws(() => vectorOfSingles('None-v0', assert.fail, { count: 0, masked: false }), {
+    code: 'shape',
+    message: 'A vector environment needs at least one environment.',
+  })
 })

@@ -84,5 +84,5 @@ test('an error in reset names its seed', (t) => {
   const vector = makeVectorEnv(ID, 2, {}, { first: 0, tell: (message) => told.push(message) })
   vector.reset(1_233, new Float32Array(2))
   vector.close()
-  assert.deepEqual(told, [`Environment 1 of ${ID} was recreated: bad options in reset with the seed 1234.`])
+  assert.deepEqual(told, [`Environment 1 of ${ID} threw "bad options" in reset with the seed 1234; it was recreated.`])
 })

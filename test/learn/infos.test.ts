@@ -5,8 +5,8 @@ import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import { successWatch } from '../../src/daemon/process/success-goal.ts'
 import { createEngine } from '../../src/engines/create.ts'
 import { readInfo } from '../../src/envs/infos/read.ts'
+import { vectorOfSingles } from '../../src/envs/javascript/vector.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { vectorOfSingles } from '../../src/envs/singles/from-singles.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
@@ -78,7 +78,7 @@ test('an episode that a time limit ends has the info of its last step', async ()
 })
 
 test('a custom vector environment reports through finalInfo', async () => {
-  registerEnv('Test/ScoredVector-v0', { make, makeVector: (count) => vectorOfSingles(Array.from({ length: count }, () => make({}))) })
+  registerEnv('Test/ScoredVector-v0', { make, makeVector: (count) => vectorOfSingles('Scored', () => make({}), { count, masked: false }) })
   await assertSameEpisodes({ ...scoredSettings('a2c'), environment: { id: 'Test/ScoredVector-v0', options: {} } }, 'makeVector')
 })
 

@@ -140,7 +140,7 @@ test('a failure holds the learner, settles whoever waits and rejects `failed`', 
   await clock.run(100)
   await assert.rejects(
     learner.failed,
-    /Environment 0 of Toy.Throws is given up because it failed 6 times in a row, at last with "the toy broke"/,
+    /Environment 0 of Toy.Throws is given up because it failed 6 times in a row, at last because it threw "the toy broke"/,
   )
   assert.equal((await reached).holding, true)
   assert.equal(reports.at(-1)!.holding, true)

@@ -1,6 +1,7 @@
 /** Toy environments and settings that the learner's tests share. Importing this file registers the environments. */
+
+import { vectorOfSingles } from '../../src/envs/javascript/vector.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import { vectorOfSingles } from '../../src/envs/singles/from-singles.ts'
 import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/types.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
@@ -43,7 +44,7 @@ const broken = ({ from, to }: Readonly<Record<string, unknown>>): Environment =>
   toy(THREE, 4, (_, step) => (step >= (from as number) && step <= (to as number) ? 1e300 : 0))
 registerEnv('gym:Broken-v0', {
   make: broken,
-  makeVector: (count, options) => vectorOfSingles(Array.from({ length: count }, () => broken(options))),
+  makeVector: (count, options) => vectorOfSingles('Toy', () => broken(options), { count, masked: false }),
 })
 /** Throws in every step. */
 registerEnv('Toy/Throws', () =>

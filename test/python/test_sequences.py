@@ -14,7 +14,6 @@ from gymnasium.spaces import Box, Dict, Discrete, Graph, Sequence, Tuple
 from test_train import InHome
 
 Observations, refusal = bridge("observations").Observations, bridge("refusal")
-FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100}
 JOB = Dict(at=Box(0, 9, (2,)), kind=Discrete(2))
 
 
@@ -99,7 +98,7 @@ class Workers(unittest.TestCase):
             return gym.vector.SyncVectorEnv([lambda i=i: Queue(own["length"] + i) for i in range(size)], autoreset_mode=mode)
 
         task = bridge("vectors.task").VectorTask(vector, None) if mode else bridge("tasks").Task(lambda own, _: Queue(**own))
-        request = {"arguments": arguments, "count": 2, "indexed": [{}] * 2, "maxEpisodeSteps": None, "autoreset": True, "mask": None, "faults": FAULTS}
+        request = {"arguments": arguments, "count": 2, "indexed": [{}] * 2, "maxEpisodeSteps": None, "autoreset": True, "mask": None}
         rows = bridge("vectors.rows" if mode else "rows").Rows(task, request, 0)
         rows.reset(b"\1\1", [0, 1], None)
         return rows

@@ -20,8 +20,6 @@ from vectors import Tour, make
 HAS_SB3 = importlib.util.find_spec("stable_baselines3") is not None
 MODES = ["NextStep", "SameStep", "Disabled"]
 KINDS = [*MODES, *(f"wrapped {mode}" for mode in MODES), *(["sb3"] if HAS_SB3 else [])]
-FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100}
-LOST = 2
 VectorTask, description = bridge("vectors.task").VectorTask, bridge("vectors.description")
 SINGLE = bridge("tasks").Task(lambda arguments, limit: bridge("tasks").limited(gym, Tour(**arguments), limit))
 
@@ -35,7 +33,7 @@ def described(task, **arguments):
 def opened(task, count=3, limit=None, **arguments):
     request = {"arguments": arguments, "count": count, "indexed": [{}] * count, "maxEpisodeSteps": limit, "autoreset": True}
     mask = described(task, **arguments)["mask"] if task.is_vector else arguments.get("masks")
-    rows = bridge("vectors.rows" if task.is_vector else "rows").Rows(task, {**request, "mask": mask, "faults": FAULTS}, 0)
+    rows = bridge("vectors.rows" if task.is_vector else "rows").Rows(task, {**request, "mask": mask}, 0)
     rows.reset(b"\1" * count, list(range(count)), None)
     return rows
 
@@ -52,7 +50,7 @@ def transitions(rows, steps=30):
             final = (next(finals), rows.form.mask == "method" or rows.final_masks[row].tolist()) if any(flags) else None
             notices = [notice for notice in rows.notices if notice["row"] == row]
             if present[row]:
-                own.append((seen[row], masks[row], float(rows.rewards[row]), flags, None if LOST in flags else final, notices))
+                own.append((seen[row], masks[row], float(rows.rewards[row]), flags, final, notices))
         rows.notices.clear()
     return [own[:steps] for own in found]
 
@@ -113,14 +111,19 @@ class Frames(unittest.TestCase):
                 with self.subTest(kind, fault=fault):
                     first, hit, last = transitions(opened(VectorTask(make), kind=kind, fault=fault))
                     self.assertTrue([first, last] == healthy[::2])
-                    notices = [{"row": 1, "reason": f"{reason}; the episode of that row was cut"}, {"row": 1, "info": {"grapevine/fault": 1}}]
-                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, notices))
+                    notices = [{"row": 1, "of": "row", "call": "step", "reason": reason, "isRaised": False}]
+                    self.assertEqual((hit[1][2], hit[1][3], hit[1][5]), (0, (0, 1), notices))
                     self.assertEqual([step[0][0] for step in hit[:5]], [1, 2, 1, 2, 3])
 
-    def test_an_exception_costs_the_episodes_of_the_vector(self):
-        found = transitions(opened(VectorTask(make), fault="raises"), 4)
-        self.assertEqual([[step[3][1] for step in own] for own in found], [[0, LOST, 0, 0]] * 3)
-        self.assertRegex(found[0][1][-1][0]["reason"], "raised ValueError: no way")
+    def test_an_exception_is_a_fault_of_the_vector_which_a_reset_can_make_anew(self):
+        rows = opened(VectorTask(make), fault="raises")
+        broken, first = rows.worlds[0], rows.observations.tolist()
+        for _ in range(2):
+            rows.step(bytes(12))
+        self.assertEqual([(notice["of"], notice["call"]) for notice in rows.notices], [("vector", "step")])
+        self.assertRegex(rows.notices[0]["reason"], "raised ValueError: no way")
+        rows.reset(b"\2" * 3, [0, 1, 2], None)
+        self.assertEqual((rows.worlds[0] is broken, rows.observations.tolist()), (False, first))
 
     def test_a_time_limit_truncates(self):
         for kind in KINDS:

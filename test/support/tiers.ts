@@ -57,6 +57,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/threads/hand-over',
     'e2e/threads/aborted-start',
     'e2e/threads/outage',
+    'envs/host/faults',
     'e2e/averaging',
     // Hosts
     'e2e/hosts',

@@ -1,5 +1,11 @@
 /** Limits for starting and closing the instances of custom environments, and the processes that they start. */
 
+/** The time for one step or reset of one instance in a worker thread or process. A slow simulator takes seconds. */
+export const STEP_TIMEOUT_MS = 30_000
+
+/** How often a thread that waits for another checks whether it has been asked to exit, and whether a call is late. */
+export const LEAVE_WATCH_MS = 100
+
 /** The time that one instance has for `close`, and for the call in progress when the peer stops. Unity and CARLA need a few seconds. */
 export const CLOSE_TIMEOUT_MS = 10_000
 

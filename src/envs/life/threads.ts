@@ -64,11 +64,21 @@ export function withInstances(start: () => Worker, isCheck = false): Worker {
   const owner = worker.threadId + 1
   started.set(worker, words)
   worker.once('exit', () => {
-    started.delete(worker)
-    countOpen(-Atomics.load(words, OPEN), -Atomics.load(words, OPEN_IN_CHECKS))
+    forget(worker)
     for (let at = shared.owners.indexOf(owner); at >= 0; at = shared.owners.indexOf(owner, at + 1)) releaseIndex(at)
   })
   return worker
+}
+
+function forget(worker: Worker): void {
+  const words = started.get(worker)
+  if (started.delete(worker)) countOpen(-Atomics.load(words!, OPEN), -Atomics.load(words!, OPEN_IN_CHECKS))
+}
+
+/** Terminates a thread that hangs or has exited. Nobody waits for its instances any more. */
+export function dropThread(worker: Worker): void {
+  forget(worker)
+  void worker.terminate()
 }
 
 /** One shared promise for each thread that is ending. An `exit` listener for every caller would make Node warn of a listener leak. */

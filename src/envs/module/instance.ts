@@ -6,6 +6,7 @@
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
 import { withoutFitOptions } from '../fit/options.ts'
+import { closeBroken } from '../host/fault-texts.ts'
 import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../life/instances.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
@@ -13,7 +14,6 @@ import { ATTRIBUTES_FILE } from '../python/tasks/attributes.ts'
 import { RULE } from '../rules/option.ts'
 import { ruled } from '../rules/ruled.ts'
 import { instanceSeed } from '../seeds.ts'
-import { closeBroken } from '../singles/patience.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
 import { hasAsyncStep, isPromise, notePromise } from './promises.ts'
@@ -165,7 +165,7 @@ export function anotherOr(make: () => Environment, first: Environment): Environm
   }
 }
 
-function closingOnError<T>(open: readonly { close(): void }[], work: () => T): T {
+export function closingOnError<T>(open: readonly { close(): void }[], work: () => T): T {
   try {
     return work()
   } catch (error) {

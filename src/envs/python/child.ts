@@ -12,15 +12,14 @@ import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
 import { assignment } from '../../util/advice.ts'
 import { parsedJson } from '../../util/json.ts'
-import { hasIndex } from '../indexed.ts'
+import type { Notice } from '../host/protocol.ts'
 import { CLOSE_TIMEOUT_MS } from '../life/limits.ts'
 import type { Warden } from '../life/warden.ts'
-import { pixelPicture } from '../picture.ts'
+import { type Picture, pixelPicture } from '../picture.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
 import { endProcess } from './life/end.ts'
 import type { Started, WorkerProcess } from './life/start.ts'
 import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
-import type { Drawn, RowNotice } from './plan.ts'
 import { readInto } from './read-into.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
@@ -49,7 +48,7 @@ export interface ChildWatch {
   /** Called whenever the child begins another call of one of its instances, during any kind of request. */
   alive(): void
   /** Called with each notice (an episode's info or a fault), before the answer that the notice belongs to. */
-  notice(notice: RowNotice): void
+  notice(notice: Notice): void
   /** Called with each line that the child prints, with its line break. */
   printed(line: string): void
 }
@@ -65,7 +64,6 @@ interface Request {
 export class PythonChild {
   readonly #id: string
   readonly #python: string
-  readonly #isIndexed: boolean
   #watch: ChildWatch
   /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
   #requests: number | null
@@ -93,7 +91,6 @@ export class PythonChild {
   constructor(id: string, options: BridgeOptions, started: Started, watch: ChildWatch) {
     this.#id = id
     this.#python = options.python
-    this.#isIndexed = hasIndex(options.arguments)
     this.#watch = watch
     this.#process = started.process
     this.#requests = started.requests
@@ -153,7 +150,7 @@ export class PythonChild {
   }
 
   /** Sends a render frame, and resolves with the image or the reason why there is none. */
-  async draw(frame: Uint8Array, timeoutMs: number): Promise<Drawn> {
+  async draw(frame: Uint8Array, timeoutMs: number): Promise<{ readonly picture: Picture } | { readonly reason: string }> {
     const answer = await this.#ask(frame, KIND.picture, null, timeoutMs)
     const view = new DataView(answer.buffer, answer.byteOffset, answer.byteLength)
     const [width, height] = answer.length < 8 ? [0, 0] : [view.getUint32(0, true), view.getUint32(4, true)]
@@ -218,14 +215,6 @@ export class PythonChild {
   /** Fails the child because a direct step got no answer within `timeoutMs`. */
   late(timeoutMs: number): void {
     this.#end(this.#late(KIND.rows, timeoutMs))
-  }
-
-  /**
-   * Fails the child because its answer to a direct step was invalid. `reason` is a phrase without a subject that says what the child did
-   * wrong.
-   */
-  reject(reason: string): void {
-    this.#end(new ChildFailure(reason))
   }
 
   #ask(frame: Uint8Array, expects: number, rows: Request['rows'], timeoutMs: number): Promise<Uint8Array> {
@@ -319,18 +308,14 @@ export class PythonChild {
       return
     }
     if (header.kind === KIND.notice) {
-      const notice = parsedJson(payload) as RowNotice | undefined
+      const notice = parsedJson(payload) as Notice | undefined
       if (notice === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
       else this.#watch.notice(notice)
       return
     }
     if (header.kind === KIND.failed) {
       const refusal = parsedJson(payload)
-      this.#end(
-        refusal === undefined
-          ? new ChildFailure('failed with text that is not JSON')
-          : refused(this.#id, this.#python, refusal, this.#isIndexed),
-      )
+      this.#end(refusal === undefined ? new ChildFailure('failed with text that is not JSON') : refused(this.#id, this.#python, refusal))
       return
     }
     const { resolve } = this.#request!

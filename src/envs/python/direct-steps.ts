@@ -1,74 +1,61 @@
 /**
  * Direct steps are the fast path to Python: the thread that steps the environment (the caller) writes the actions to a Python worker and
  * reads the answer itself (answer-file.ts). The bridge thread, which owns the worker processes, only watches the deadline, and clears the
- * shared flag READY if a worker fails. A lane is the group of environments that one worker steps.
- *
- * 1. learn/collect/collector.ts runs the policy on a lane.
- * 2. The actions pass the wrappers and envs/workers/vector.ts, and this module writes them to the worker's pipe.
- * 3. The Python bridge's rows.py steps the environments. Its answer_file.py writes the result to a mapped file, and a receipt to a pipe
- *    that all workers share.
- * 4. The caller sleeps on that pipe, and then returns to step 1. If rollouts are collected during the update (a policy lag), the update
- *    calls learn/collect/lagging-actor.ts between its passes to take the answers that have arrived.
- *
- * The bridge thread (serve.ts) relays steps only where workers cannot reach the file and the pipe, as on Windows.
+ * shared flag READY if a worker fails. It relays all steps only where workers cannot reach the file and the pipe, as on Windows. A lane is
+ * the rows of one worker.
  */
 import { readSync, writeSync } from 'node:fs'
 import { parsedJson } from '../../util/json.ts'
+import type { Notices } from '../host/protocol.ts'
 import { RECEIPT_WORDS } from './answer-file.ts'
-import { HEADER_BYTES, isRowsLength, KIND, newFrame, partialStepFrame, setSequence } from './frames.ts'
-import { LaneSlots } from './lane-slots.ts'
+import { HEADER_BYTES, isRowsLength, KIND, newFrame, setSequence, unpackRows } from './frames.ts'
 import { TEXT_BYTES_MAX } from './limits.ts'
-import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, type RowNotice, SENT, WRITING } from './plan.ts'
+import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, SENT, WRITING } from './plan.ts'
 
 /** Sequence numbers run from 1 to this and begin again, so that they stay small integers in V8. */
 const SEQUENCE_MAX = 2 ** 30 - 1
 
+/** The value of SENT once the answer to a lane's direct step has been read. */
+const READ = -1
+
 /** The least time between two polls for answers, in milliseconds. A poll is a system call, which takes about a twentieth of this time. */
 const POLL_EVERY_MS = 0.02
-
-export interface DirectOwner {
-  notice(lane: number, notice: RowNotice): void
-  /** Called if the lane's answer was invalid. `reason` is a phrase without a subject that says what the worker did wrong. */
-  invalid(lane: number, reason: string): void
-}
 
 export class DirectSteps {
   /** The number of lanes whose answer has not been read yet. */
   open = 0
-  /** The flags last given to `VectorEnvironment.ignore`. The workers need not step a row whose flag is 1. */
-  ignored: Uint8Array | null = null
+  /** For each lane, the notices of its last answer. */
+  readonly notices: Notices[] = []
   readonly #plan: BridgePlan
-  readonly #owner: DirectOwner
-  readonly #lanes: readonly { readonly slots: LaneSlots; readonly frame: Uint8Array; readonly actions: Int32Array | Float32Array }[]
+  readonly #relay: (lane: number, invalid?: string) => void
+  readonly #lanes: readonly { readonly frame: Uint8Array; readonly payload: Uint8Array }[]
   readonly #receipts: Int32Array
   readonly #answered: Int32Array
   #sequence = 0
   #polledAtMs = 0
 
-  constructor(plan: BridgePlan, owner: DirectOwner) {
-    const Actions = plan.description.action.kind === 'discrete' ? Int32Array : Float32Array
+  /** `relay` has the bridge thread complete the step of a worker that has failed, or whose answer is `invalid` for the given reason. */
+  constructor(plan: BridgePlan, relay: (lane: number, invalid?: string) => void) {
     this.#plan = plan
-    this.#owner = owner
-    this.#lanes = plan.lanes.map((lane) => {
-      const frame = newFrame(KIND.directStep, lane.layout.count * plan.actionBytesPerRow)
-      return { slots: new LaneSlots(plan, lane), frame, actions: new Actions(frame.buffer as ArrayBuffer, HEADER_BYTES) }
+    this.#relay = relay
+    this.#lanes = plan.lanes.map(({ frameAt, frameBytes, rowsAt, layout }) => {
+      const frame = new Uint8Array(plan.shared, frameAt, frameBytes)
+      frame.set(newFrame(KIND.directStep, frameBytes - HEADER_BYTES))
+      return { frame, payload: new Uint8Array(plan.shared, rowsAt, layout.maxBytes) }
     })
     this.#receipts = new Int32Array(RECEIPT_WORDS * (plan.lanes.length + 1))
     this.#answered = new Int32Array(plan.lanes.length)
   }
 
-  /** Writes the actions to the lane's worker. Returns false, and writes nothing, if the worker is not ready for a direct step. */
-  begin(lane: number, actions: Int32Array | Float32Array): boolean {
-    const { words, first, layout } = this.#plan.lanes[lane]!
+  /** Writes the lane's actions to its worker. Returns false, and writes nothing, if the worker is not ready for a direct step. */
+  begin(lane: number): boolean {
+    const { words } = this.#plan.lanes[lane]!
     Atomics.store(words, WRITING, 1)
     const isReady = Atomics.load(words, READY) === 1
     if (isReady) {
-      const own = this.#lanes[lane]!
+      const { frame } = this.#lanes[lane]!
       words[SENT] = this.#sequence = (this.#sequence % SEQUENCE_MAX) + 1
       this.open++
-      own.actions.set(actions)
-      const ignored = this.ignored?.subarray(first, first + layout.count)
-      const frame = ignored?.includes(1) ? partialStepFrame(own.frame, ignored) : own.frame
       setSequence(frame, this.#sequence)
       writeWhole(words[PIPE]!, frame)
     }
@@ -76,10 +63,17 @@ export class DirectSteps {
     return isReady
   }
 
+  /** Undefined if the lane's last request is not a direct step. */
+  isAnswered(lane: number): boolean | undefined {
+    const { words } = this.#plan.lanes[lane]!
+    if (words[SENT]! > 0 && Atomics.load(words, READY) === 0) this.#relay(lane)
+    return words[SENT] === 0 ? undefined : words[SENT] === READ
+  }
+
   /** Stops waiting for the lane's answer. */
   forget(lane: number): void {
     const { words } = this.#plan.lanes[lane]!
-    if (words[SENT] !== 0) this.open--
+    if (words[SENT]! > 0) this.open--
     words[SENT] = 0
   }
 
@@ -119,33 +113,30 @@ export class DirectSteps {
       const lane = receipts[at]!
       if (receipts[at + 1] === 0 || receipts[at + 1] !== lanes[lane]?.words[SENT]) continue
       this.forget(lane)
-      const reason = this.#take(lane, receipts[at + 2]! >>> 0, receipts[at + 3]! >>> 0)
-      if (reason !== null) this.#owner.invalid(lane, reason)
+      const invalid = this.#take(lane, receipts[at + 2]! >>> 0, receipts[at + 3]! >>> 0)
+      if (invalid === null) lanes[lane]!.words[SENT] = READ
+      else this.#relay(lane, invalid)
     }
     return words > 0
   }
 
-  /**
-   * Reads an answer into the one of the lane's two buffers that does not hold the previous answer. Returns why the answer is invalid, or
-   * null.
-   */
+  /** Reads an answer into the lane's rows. Returns why the answer is invalid, or null. */
   #take(lane: number, length: number, noticeBytes: number): string | null {
     const { layout, answerAt, noticesAt } = this.#plan.lanes[lane]!
-    const { slots } = this.#lanes[lane]!
+    const { payload } = this.#lanes[lane]!
     const file = this.#plan.control[ANSWER_FILE]!
     if (!isRowsLength(layout, length) || noticeBytes > TEXT_BYTES_MAX)
       return `announced an answer of ${length + noticeBytes} bytes, which it cannot have`
-    readSync(file, slots.next, 0, length, answerAt)
+    readSync(file, payload, 0, length, answerAt)
+    this.notices[lane] = undefined
     if (noticeBytes > 0) {
       const text = new Uint8Array(noticeBytes)
       readSync(file, text, 0, noticeBytes, noticesAt)
       const notices = parsedJson(text)
       if (!Array.isArray(notices)) return 'reported a fault with text that is not JSON'
-      for (const notice of notices) this.#owner.notice(lane, notice)
+      this.notices[lane] = notices
     }
-    const reason = slots.whyInvalid(length)
-    if (reason === null) slots.completeStep(false)
-    return reason
+    return unpackRows(layout, payload, length, this.#plan.autoreset)
   }
 }
 

@@ -24,7 +24,6 @@ export const KIND = {
   render: 4,
   move: 5,
   directStep: 6,
-  partialStep: 7,
   goals: 8,
   ready: 16,
   rows: 17,
@@ -61,17 +60,6 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
   view.setUint32(0, MAGIC, true)
   view.setUint32(4, kind, true)
   view.setUint32(12, length, true)
-  return frame
-}
-
-/**
- * Builds a request from the frame of a direct `step`, followed by one flag per row. The worker need not step a row whose flag in `ignored`
- * is 1.
- */
-export function partialStepFrame(step: Uint8Array, ignored: Uint8Array): Uint8Array {
-  const frame = newFrame(KIND.partialStep, step.length - HEADER_BYTES + ignored.length)
-  frame.set(step.subarray(HEADER_BYTES), HEADER_BYTES)
-  frame.set(ignored, step.length)
   return frame
 }
 
@@ -114,23 +102,17 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
 }
 
-/**
- * A special value of the terminated or truncated flag, which means that a fault ended the row's episode. The row's previous observation
- * then serves as its final observation.
- */
-const LOST = 2
+/** The flag of an environment that is closed and created again before it begins an episode. */
+const ANEW = 2
 
-/**
- * Builds a reset request. `flags` has a 1 for each environment that begins an episode. `seeds` has one seed per environment; null continues
- * their random streams. `options` is JSON or empty.
- */
-export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options: string): Uint8Array {
+/** The arguments are those of a `Reset`. */
+export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options = '', anew = false): Uint8Array {
   const count = flags.length
   const text = new TextEncoder().encode(options)
   const seedsAt = HEADER_BYTES + padded(count)
   const frame = newFrame(KIND.reset, padded(count) + 8 * count + text.length)
   const view = new DataView(frame.buffer)
-  frame.set(flags, HEADER_BYTES)
+  frame.set(anew ? flags.map((flag) => flag * ANEW) : flags, HEADER_BYTES)
   for (let row = 0; row < count; row++) view.setBigUint64(seedsAt + 8 * row, seeds === null ? STREAM_GOES_ON : BigInt(seeds[row]!), true)
   frame.set(text, seedsAt + 8 * count)
   return frame
@@ -213,57 +195,19 @@ export function isRowsLength(layout: RowsLayout, length: number): boolean {
 }
 
 /**
- * Whether the flags are valid, and the number of final observations matches the rows that ended. `payload` holds at least `length` bytes.
+ * Moves each final observation of a `rows` payload of this `length` to the place of its row. Returns what the worker did wrong, as a phrase
+ * for a message, or null for a valid answer. `payload` has room for `maxBytes`.
  */
-export function finalsAgree(layout: RowsLayout, payload: Uint8Array, length: number, autoreset: boolean): boolean {
-  let ended = 0
-  for (let row = 0; row < layout.count; row++) {
-    const terminated = payload[layout.terminatedAt + row]!
-    const truncated = payload[layout.truncatedAt + row]!
-    if (terminated > LOST || truncated > LOST) return false
-    if ((terminated | truncated) !== 0) ended++
+export function unpackRows(layout: RowsLayout, payload: Uint8Array, length: number, autoreset: boolean): string | null {
+  const { count, terminatedAt, truncatedAt, finalsAt, rowBytes } = layout
+  let left = (length - finalsAt) / rowBytes
+  for (let row = count - 1; row >= 0 && left >= 0; row--) {
+    const flags = payload[terminatedAt + row]! | payload[truncatedAt + row]!
+    if (flags > 1) left = -1
+    else if (flags === 1 && autoreset && --left >= 0 && left < row)
+      payload.copyWithin(finalsAt + row * rowBytes, finalsAt + left * rowBytes, finalsAt + (left + 1) * rowBytes)
   }
-  return (length - layout.finalsAt) / layout.rowBytes === (autoreset ? ended : 0)
-}
-
-/**
- * Completes the episodes in the payload `next` that are flagged LOST: their final observation is copied from the previous payload `last`,
- * and the flag becomes 1. Without autoreset, the copy goes to the row's current observation instead. If `all`, every row is treated as lost
- * and truncated. Returns the number of episodes that ended normally.
- */
-export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, autoreset: boolean, all: boolean): number {
-  const { count, choices, rowBytes, terminatedAt, truncatedAt, presentAt, moversAt, masksAt, observationsAt, finalsAt } = layout
-  let whole = 0
-  if (all) {
-    next.fill(0, 0, truncatedAt)
-    next.fill(LOST, truncatedAt, presentAt)
-    next.fill(1, presentAt + count, moversAt)
-  }
-  for (let row = 0, ended = 0; row < count; row++) {
-    if ((next[terminatedAt + row]! | next[truncatedAt + row]!) === 0) continue
-    if (next[truncatedAt + row] === LOST || next[terminatedAt + row] === LOST) {
-      next[truncatedAt + row] = Math.min(1, next[truncatedAt + row]!)
-      next[terminatedAt + row] = Math.min(1, next[terminatedAt + row]!)
-      copy(last, observationsAt + row * rowBytes, next, autoreset ? finalsAt + ended * rowBytes : observationsAt + row * rowBytes, rowBytes)
-      copy(last, masksAt + row * choices, next, masksAt + ((autoreset ? count : 0) + row) * choices, choices)
-      if (moversAt < masksAt) copy(last, moversAt + row, next, moversAt + (autoreset ? count : 0) + row, 1)
-    } else whole++
-    ended++
-  }
-  return whole
-}
-
-/** Copies the observation, mask, presence flag and player to move of `row` from the payload `last` to `next`. */
-export function keepRow(layout: RowsLayout, next: Uint8Array, last: Uint8Array, row: number): void {
-  const { rowBytes, choices, presentAt, moversAt, masksAt, observationsAt } = layout
-  if (presentAt < moversAt) copy(last, presentAt + row, next, presentAt + row, 1)
-  if (moversAt < masksAt) copy(last, moversAt + row, next, moversAt + row, 1)
-  copy(last, observationsAt + row * rowBytes, next, observationsAt + row * rowBytes, rowBytes)
-  copy(last, masksAt + row * choices, next, masksAt + row * choices, choices)
-}
-
-function copy(from: Uint8Array, at: number, to: Uint8Array, toAt: number, length: number): void {
-  to.set(from.subarray(at, at + length), toAt)
+  return left === 0 ? null : 'answered with flags that make no sense'
 }
 
 export function padded(length: number): number {

@@ -14,11 +14,10 @@ import { ValueBytesWatch } from '../rehearsal/value-bytes.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
 import { TRIAL_EPISODES } from '../trials/option.ts'
 import type { EnvironmentSpec } from '../types.ts'
-import { WorkerVector } from '../workers/vector.ts'
-import { Bridge } from './bridge.ts'
+import { PythonChannels } from './channels.ts'
 import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
-import { BridgeSingle } from './single.ts'
+import { PythonSingle } from './single.ts'
 import { isGame } from './tasks/atari.ts'
 import { describePadded, isDescribed } from './tasks/description.ts'
 import { type Description, measuredCost, observationSpaceOf } from './tasks/form.ts'
@@ -136,7 +135,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       return facts().draws ? { render_mode: DRAWING } : undefined
     },
     files: pythonSources(known.task, (given) => described(readBridgeOptions(id, given))),
-    make: (given) => new BridgeSingle(plan(1, given, null, false)),
-    makeVector: (count, given, maxEpisodeSteps, tell) => new WorkerVector(new Bridge(plan(count, given, maxEpisodeSteps, true), tell)),
+    make: (given) => new PythonSingle(plan(1, given, null, false)),
+    inProcesses: (count, given, maxEpisodeSteps) => new PythonChannels(plan(count, given, maxEpisodeSteps, true)),
   }
 }

@@ -12,9 +12,6 @@ export const START_TIMEOUT_MS = 60_000
 /** The time for `python --version`. It usually takes milliseconds, but seconds when a virus scanner first sees the program. */
 export const VERSION_TIMEOUT_MS = 20_000
 
-/** The time for one step or reset of one instance. A slow simulator takes seconds. */
-export const STEP_TIMEOUT_MS = 30_000
-
 /**
  * The time that a child process has to finish its step after being asked to exit. The step is then interrupted, and the child closes its
  * environments.
@@ -26,9 +23,6 @@ export const INTERRUPT_AFTER_MS = 250
  * CLOSE_TIMEOUT_MS.
  */
 export const CLOSE_BEGIN_MS = 1_000
-
-/** How often a thread that waits for Python checks whether it has been asked to exit, and whether a step is late. */
-export const LEAVE_WATCH_MS = 100
 
 /** The time for the bridge thread to start. It takes a tenth of a second, and longer if every core is busy. */
 export const THREAD_START_TIMEOUT_MS = 20_000
@@ -42,21 +36,11 @@ export const WORKER_GRACE_MS = 10_000
 /** How long to wait for the last error output of a child that has exited. */
 export const LAST_WORDS_MS = 100
 
-/** The most failures of one child without RECOVERED_STEPS good steps in between. After one more, the child is not restarted. */
-export const FAILURES_MAX = 5
-
-/**
- * The number of good vector steps after which a child's earlier failures are forgotten, so that rare crashes do not add up and end a long
- * run.
- */
-export const RECOVERED_STEPS = 1_000
-
 /** The most child processes of one vector environment. More processes than a large machine has cores would not be faster. */
 export const PROCESSES_MAX = 128
 
 /**
- * The most shared memory of one vector environment. 1,024 Atari screens take 400 MiB, because two answers are kept, each with room for
- * final observations.
+ * The most shared memory of one vector environment. 1,024 Atari screens take 200 MiB, with room for their final observations.
  */
 export const SHARED_BYTES_MAX = 1_073_741_824
 

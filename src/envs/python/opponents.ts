@@ -4,12 +4,12 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { Opponent } from '../types.ts'
-import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
+import { PythonSingle } from './single.ts'
 import { wordsOf } from './tasks/names.ts'
 
-/** One connection to a Python process for each combination of environment and options. */
-const bridges = new Map<string, Bridge>()
+/** One instance for each combination of environment and options. */
+const games = new Map<string, PythonSingle>()
 
 /**
  * Returns the game's opponents by name. `plan` must be for a single instance. An opponent throws the error `opponent` if its Python
@@ -19,7 +19,7 @@ export function bridgedOpponents(plan: BridgePlan): Readonly<Record<string, Oppo
   const opponent =
     (name: string): Opponent =>
     (observation, mask, random) => {
-      const moved = bridgeOf(plan).move({ name, observation: [...observation], mask: [...mask], seed: random.uint32() })
+      const moved = gameOf(plan).move({ name, observation: [...observation], mask: [...mask], seed: random.uint32() })
       if ('action' in moved) return plan.description.action.kind === 'discrete' ? moved.action[0]! : Float32Array.from(moved.action)
       const message = `The opponent "${name}" of ${wordsOf(plan.task)} ${moved.reason}; correct it.`
       throw new GrapevineError('opponent', 'local', message, { opponent: name })
@@ -27,12 +27,12 @@ export function bridgedOpponents(plan: BridgePlan): Readonly<Record<string, Oppo
   return Object.fromEntries((plan.description.opponents ?? []).map((name) => [name, opponent(name)]))
 }
 
-function bridgeOf(plan: BridgePlan): Bridge {
+function gameOf(plan: BridgePlan): PythonSingle {
   const key = JSON.stringify([plan.task, plan.options])
-  const known = bridges.get(key)
+  const known = games.get(key)
   if (known !== undefined) return known
-  const bridge = new Bridge(plan)
-  bridge.reset(0, null)
-  bridges.set(key, bridge)
-  return bridge
+  const game = new PythonSingle(plan)
+  game.reset({ seed: 0 })
+  games.set(key, game)
+  return game
 }

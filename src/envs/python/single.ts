@@ -1,90 +1,109 @@
 /**
- * A single Python environment, without a time limit. `info` has the action mask and the player to move, if there are any. After a step it
- * also has the metrics that `readInfo` keeps.
+ * A single Python environment, without a time limit and without a supervisor: like one in JavaScript, it throws at a fault. `info` has the
+ * action mask and the player to move, if there are any. After a step it also has the metrics that `readInfo` keeps.
  */
 import { blankObservation } from '../agents/team-rows.ts'
 import { episodeOver } from '../builtin/rows.ts'
+import { goalLayout } from '../goals/layout.ts'
+import { rewardFailure } from '../goals/module.ts'
+import { faultError } from '../host/fault-texts.ts'
+import { Heard } from '../host/heard.ts'
+import { ask, type Fault, type Rows } from '../host/protocol.ts'
+import { checkSeed } from '../host/vector.ts'
 import type { Picture } from '../picture.ts'
+import { instanceSeed } from '../seeds.ts'
 import { asRow, checkActions, sizeOf } from '../spaces.ts'
-import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
-import type { LaneRows } from '../workers/transport.ts'
-import { Bridge } from './bridge.ts'
+import type { AgentSteps, BoxSpace, Environment, GoalRewards, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import { PythonChannels } from './channels.ts'
+import { decodeRewards, goalsFrame } from './frames.ts'
 import type { BridgePlan } from './plan.ts'
-import { isTeam } from './tasks/form.ts'
+import type { PythonRequests } from './worker.ts'
 
-export class BridgeSingle implements Environment {
+export class PythonSingle implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
   readonly players: 1 | 2
+  /** Present only if the environment was created with a render mode. Throws the error `no_picture` if the environment renders nothing. */
   readonly render?: () => Picture
   readonly computeRewards: Environment['computeRewards']
-  readonly #bridge: Bridge
-  readonly #isTeam: boolean
-  readonly #width: number
+  readonly #id: string
+  readonly #channels: PythonChannels
+  readonly #rows: Rows
+  readonly #heard = new Heard()
   readonly #discrete = new Int32Array(1)
   #phase: 'fresh' | 'running' | 'over' = 'fresh'
 
   /** `plan` must be for a single environment without autoreset. */
   constructor(plan: BridgePlan) {
-    this.#bridge = new Bridge(plan)
-    this.observationSpace = this.#bridge.observationSpace
-    this.actionSpace = this.#bridge.actionSpace
-    this.agents = plan.description.agents
-    this.players = plan.description.players ?? 1
-    this.#isTeam = isTeam(plan.description)
-    this.#width = sizeOf(this.observationSpace)
-    this.computeRewards = this.#bridge.computeRewards
-    if (this.#bridge.render) this.render = () => this.#bridge.render!(0)
+    const { agents, players = 1, goals } = plan.description
+    this.#id = plan.id
+    this.#channels = new PythonChannels(plan)
+    this.#rows = this.#channels.all[0]!.rows
+    const { observationSpace, actionSpace, draws } = this.#channels.offer
+    this.observationSpace = observationSpace
+    this.actionSpace = actionSpace
+    this.agents = agents
+    this.players = players
+    this.computeRewards = goals && goalLayout(observationSpace) ? (pairs, infos) => this.#computeRewards(pairs, infos) : undefined
+    if (draws) this.render = () => this.#ask('render', 0)
   }
 
   reset({ seed, options }: ResetOptions = {}): ResetResult {
-    this.#bridge.reset(seed ?? null, null, options === undefined ? '' : JSON.stringify(options))
+    if (seed !== undefined) checkSeed(seed, 1)
+    const seeds = seed === undefined ? null : [instanceSeed(seed)]
+    this.#refuse(this.#heard.add(this.#ask('reset', { flags: null, seeds, options: options && JSON.stringify(options) })), seeds)
     this.#phase = 'running'
-    if (!this.#isTeam) return this.#seen()
-    const present = this.#bridge.rows(0).team!.present.slice()
-    return { ...this.#seen((agent) => present[agent] === 0), team: { present } }
+    const present = this.#rows.team?.present.slice()
+    return present ? { ...this.#seen((agent) => present[agent] === 0), team: { present } } : this.#seen()
   }
 
   step(action: number | Float32Array): StepResult {
     if (this.#phase !== 'running') throw episodeOver(this.#phase === 'fresh')
-    if (this.#isTeam) return this.#stepAgents(action)
-    const actions = asRow(this.actionSpace, action, this.#discrete)
-    const answer = this.#step(actions)
-    const terminated = answer.terminated[0] === 1
-    const truncated = answer.truncated[0] === 1
+    if (this.#rows.team) return this.#stepAgents(action)
+    this.#step(asRow(this.actionSpace, action, this.#discrete))
+    const [terminated, truncated] = [this.#rows.terminated[0] === 1, this.#rows.truncated[0] === 1]
     if (terminated || truncated) this.#phase = 'over'
     const { observation, info } = this.#seen()
-    const [goalInfo] = this.#bridge.goalInfos
-    const taskReward = this.#bridge.taskReward(0)
+    const { infos, goalInfos, taskRewards } = this.#heard
     return {
-      observation,
-      reward: answer.rewards[0]!,
-      terminated,
-      truncated,
-      info: { ...this.#bridge.infos[0], ...info },
-      ...(goalInfo && { goalInfo }),
-      ...(taskReward !== undefined && { taskReward }),
+      ...{ observation, reward: this.#rows.rewards[0]!, terminated, truncated, info: { ...infos[0], ...info } },
+      ...(goalInfos[0] && { goalInfo: goalInfos[0] }),
+      ...(taskRewards[0] !== undefined && { taskReward: taskRewards[0] }),
     }
   }
 
-  close(): void {
-    this.#bridge.close()
+  /** Asks a game's scripted opponent for its move. The environment must have been reset. */
+  move(move: Parameters<PythonRequests['move']>[0]): ReturnType<PythonRequests['move']> {
+    return this.#ask('move', move)
   }
 
-  #step(actions: Int32Array | Float32Array): LaneRows {
+  close(): void {
+    this.#channels.close()
+  }
+
+  #ask<Method extends keyof PythonRequests>(method: Method, argument?: Parameters<PythonRequests[Method]>[0]) {
+    return ask<PythonRequests, Method>(this.#channels, 0, method, argument)
+  }
+
+  #step(actions: Int32Array | Float32Array): void {
     checkActions(this.actionSpace, actions, this.agents)
-    this.#bridge.begin(0, actions)
-    this.#bridge.finish([0])
-    return this.#bridge.rows(0)
+    this.#rows.actions.set(actions)
+    this.#refuse(this.#heard.stepped(this.#ask('step')), null)
+  }
+
+  #refuse([fault]: readonly Fault[], seeds: readonly number[] | null): void {
+    if (fault === undefined) return
+    this.#phase = 'over'
+    throw faultError(fault, { id: this.#id, instances: [0], seeds: seeds ?? undefined })
   }
 
   /** `action` has one row per agent, and is a Float32Array even for a discrete space. */
   #stepAgents(action: number | Float32Array): StepResult {
     const rows = typeof action === 'number' ? Float32Array.of(action) : action
-    const actions = this.actionSpace.kind === 'discrete' ? Int32Array.from(rows) : rows
-    const absent = this.#bridge.rows(0).team!.present.map((flag) => 1 - flag)
-    const answer = this.#step(actions)
+    const answer = this.#rows
+    const absent = answer.team!.present.map((flag) => 1 - flag)
+    this.#step(this.actionSpace.kind === 'discrete' ? Int32Array.from(rows) : rows)
     const ofActing = (flags: Uint8Array) => flags.map((flag, agent) => (absent[agent] === 1 ? 0 : flag))
     const team: AgentSteps = {
       rewards: Float32Array.from(answer.rewards),
@@ -98,25 +117,31 @@ export class BridgeSingle implements Environment {
     if (over) this.#phase = 'over'
     const { observation, info } = this.#seen((agent) => absent[agent] === 1 && team.present[agent] === 0)
     const reward = [...answer.rewards].reduce((sum, value) => sum + value, 0)
-    return {
-      observation,
-      reward,
-      terminated: over && !cut,
-      truncated: cut,
-      info: { ...this.#bridge.infos[0], ...info, rewards: team.rewards },
-      team,
-    }
+    const all = { ...this.#heard.infos[0], ...info, rewards: team.rewards }
+    return { observation, reward, terminated: over && !cut, truncated: cut, info: all, team }
   }
 
   #seen(seesNothing: (agent: number) => boolean = () => false): Pick<StepResult, 'observation' | 'info'> {
-    const { observations, masks, movers } = this.#bridge.rows(0)
+    const { observations, actionMasks, movers } = this.#rows
     const observation = new Float32Array(observations)
     for (let agent = 0; agent < this.agents; agent++) {
-      if (seesNothing(agent)) observation.set(blankObservation(this.observationSpace), agent * this.#width)
+      if (seesNothing(agent)) observation.set(blankObservation(this.observationSpace), agent * sizeOf(this.observationSpace))
     }
     return {
       observation,
-      info: { ...(masks && { actionMask: masks.observations.slice() }), ...(movers && { player: movers.observations[0] }) },
+      info: { ...(actionMasks && { actionMask: actionMasks.observations.slice() }), ...(movers && { player: movers.observations[0] }) },
     }
+  }
+
+  /** If the process has failed, the rewards are NaN, and a reset starts another. */
+  #computeRewards(pairs: Float32Array, infos: readonly Uint8Array[]): GoalRewards {
+    const payload = this.#ask('rewards', goalsFrame(pairs, infos))
+    if (payload === null) {
+      this.reset()
+      return { rewards: new Float32Array(infos.length).fill(Number.NaN), terminated: null }
+    }
+    const answer = decodeRewards(payload, infos.length)
+    if (typeof answer === 'string') throw rewardFailure(answer)
+    return answer
   }
 }

@@ -3,10 +3,11 @@
  * two instances share a process or a thread unless they were shown to be independent.
  */
 import type { Sharing } from '../../ports/files.ts'
+import type { Supervision } from '../host/supervisor.ts'
 import type { Options } from '../options.ts'
 import { findEnvironment, makeVectorEnv, OWN_THREADS, stepsInThreads } from '../registry.ts'
 import { sourceOf } from '../source.ts'
-import type { FaultTeller, VectorEnvironment } from '../types.ts'
+import type { VectorEnvironment } from '../types.ts'
 
 /** An environment's id with what is known about its instances. Without `sharing`, nothing keeps them apart. */
 export interface Placed {
@@ -32,7 +33,7 @@ export function isIsolated({ id, sharing = 'independent' }: Placed, options: Opt
 }
 
 /** Like `makeVectorEnv`, but with a process or thread for each instance where that is needed. */
-export function makeInstances(placed: Placed, count: number, options: Options, faults?: FaultTeller, workers = 1): VectorEnvironment {
+export function makeInstances(placed: Placed, count: number, options: Options, faults?: Supervision, workers = 1): VectorEnvironment {
   const { id } = placed
   if (!isIsolated(placed, options)) return makeVectorEnv(id, count, options, faults, workers)
   if (sourceOf(id).inPython) return makeVectorEnv(id, count, { ...options, processes: count }, faults)

@@ -118,6 +118,9 @@ const REACH_MS = 8_000
 /** A call beside a second instance counts as hung after `ms` plus `times` what it took alone. A wrong guess only costs the instances their sharing. */
 const HUNG_AFTER = { ms: 3_000, times: 5 }
 
+/** The time for one call of an instance in a thread of its own, in milliseconds. The instance has had the same time alone. */
+const THREAD_HUNG_MS = 10_000
+
 /** The fewest steps that can show instances to be independent. An environment has fewer if a step takes more than 50 ms. */
 const PROVING_STEPS = 10
 
@@ -160,7 +163,7 @@ function playExact(
 ): Pick<Findings, 'offsets' | 'rounded'> {
   const { storedSpaces, makeVector } = findEnvironment(id, options)
   // A TypeScript vector environment writes float32 itself.
-  if (makeVector !== undefined && !sourceOf(id).inPython) return {}
+  if (makeVector !== undefined) return {}
   const declaredCoarse =
     storedSpaces !== undefined && !/float64|int32|int64/.test(JSON.stringify(storedSpaces.map((role) => role.observation)))
   const doubted = doubtedInputs(levels, declaredCoarse)
@@ -276,6 +279,7 @@ function inPython(id: string, options: Options, { tookMs, findings }: Alone, { s
 function faultsOf({ hadFaults }: Alone): FaultTeller {
   return {
     first: 0,
+    hangMs: THREAD_HUNG_MS,
     tell(message, { silentMs } = {}) {
       const data = silentMs === undefined ? {} : { stalled: `a step or reset gave no answer for ${silentMs} ms` }
       if (silentMs !== undefined || !hadFaults) throw new GrapevineError('environment_failed', 'local', message.split(';')[0]!, data)

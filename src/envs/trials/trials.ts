@@ -11,7 +11,7 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateBuffers } from '../buffers.ts'
-import { hasFaultMark } from '../infos/fault-mark.ts'
+import { BY_OTHER_FAULT, hasFaultMark } from '../infos/fault-mark.ts'
 import { readInfo } from '../infos/read.ts'
 import { PICTURE_SIDE_MIN } from '../limits.ts'
 import { joined } from '../module/values.ts'
@@ -91,7 +91,7 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
           const end = plain.terminated[row]! | plain.truncated[row]!
           ended[row]! += end
           // An instance that was recreated has lost its variant, so a fault truncates the whole trial.
-          const isBroken = end === 1 && hasFaultMark(inner.finalInfo?.(row))
+          const isBroken = end === 1 && (hasFaultMark(inner.finalInfo?.(row)) || inner.finalInfo?.(row) === BY_OTHER_FAULT)
           const isLast = ended[row] === episodes || isBroken
           out.truncated[row] = Number(isBroken)
           out.terminated[row] = Number(isLast && !isBroken)

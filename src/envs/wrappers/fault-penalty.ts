@@ -1,6 +1,6 @@
 /**
  * Teaches a policy to avoid the faults that it causes, like illegal moves in a game, without charging it for the others. A fault truncates
- * its episode (singles/mending.ts). Where many episodes end so, the faulty step costs as much as the largest return so far, and that cost is
+ * its episode (host/supervisor.ts). Where many episodes end so, the faulty step costs as much as the largest return so far, and that cost is
  * paid back evenly over the following steps of all rows.
  *
  * Faults that strike whatever the action therefore cost each step as much as it gets back, and no policy is preferred. An action that
@@ -24,7 +24,7 @@ const SETTLED_SHARE = 0.001
 const [SHARE, PENALTY, OWED, LONGEST, LOWEST, WAS_DOWN] = [0, 1, 2, 3, 4, 5]
 const TOTALS = 6
 
-/** `inner` marks an episode that a fault ended with FAULT_MARK in its `finalInfo`. The mark is not passed on. */
+/** `inner` marks an episode that a fault ended with BY_OWN_FAULT as its `finalInfo`. The mark is not passed on. */
 export function penaliseFaults(inner: VectorEnvironment, _options: unknown, context: WrapContext): Layer {
   const { count, team } = inner
   const agents = team?.agents ?? 1

@@ -5,7 +5,7 @@
 
 import type { Engine } from '../../engines/engine.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
-import type { Outage } from '../../envs/outage/outage.ts'
+import type { Outage } from '../../envs/host/outage/outage.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -1,7 +1,8 @@
 /** Creates the wrapped environments that a learner's settings name. */
 
-import { awaitedVector } from '../../envs/outage/awaited-vector.ts'
-import { Outage, type Waiting } from '../../envs/outage/outage.ts'
+import { created } from '../../envs/host/fault-texts.ts'
+import { Outage, type Waiting } from '../../envs/host/outage/outage.ts'
+import type { Supervision } from '../../envs/host/supervisor.ts'
 import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { makeInstances } from '../../envs/rehearsal/instances.ts'
@@ -12,8 +13,7 @@ import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
-import { checking } from '../../util/advice.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import type { ActorLife } from './actors.ts'
 import { splitOf, type TrainingVector } from './lanes.ts'
 import type { Tempo } from './tempo.ts'
@@ -33,7 +33,7 @@ export function outageOf({ environment: { id }, waitsOutOutages }: LearnerSettin
 export function makeEnvironments(
   settings: LearnerSettings,
   count: number,
-  faults?: FaultTeller & { readonly outage?: Outage | undefined },
+  faults?: Supervision,
   moments?: WrappedVector['moments'],
   running?: VectorEnvironment,
 ): TrainingVector {
@@ -41,8 +41,7 @@ export function makeEnvironments(
   const { id } = environment
   const { input } = network
   const options = usedFor(id, trainingOptions(settings), { ...settings.files, role: settings.observes ? 'check' : 'train' })
-  const make = (teller?: FaultTeller) => created(id, () => makeInstances(environment, count, options, teller, workersEach(settings)))
-  const inner = running ?? (faults?.outage ? awaitedVector(make, faults, faults.outage) : make(faults))
+  const inner = running ?? created(id, () => makeInstances(environment, count, options, faults, workersEach(settings)))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = {
     ...wrapFor(input, inner, wrappers, moments, training),
@@ -81,20 +80,6 @@ export function inheritMemory(made: TrainingVector, earlier: TrainingVector): vo
     const source = sources[lane] ?? sources[0]!
     screen?.restoreRanges(source.screen!.saveRanges())
     faultAccount?.totals.set(source.faultAccount!.totals)
-  }
-}
-
-/**
- * Calls `make`, and reports an exception from a custom environment's constructor as `environment_failed`, so that it does not count as a
- * crash of the learner. Such an exception can also come late in a run, when a learner that hung is replaced.
- */
-export function created<Made>(id: string, make: () => Made): Made {
-  try {
-    return make()
-  } catch (error) {
-    if (error instanceof GrapevineError || sourceOf(id).kind !== 'module') throw error
-    const lastFault = `it threw "${messageOf(error)}"`
-    throw new GrapevineError('environment_failed', 'local', `${id} could not be created: ${lastFault}; ${checking()}.`, { lastFault })
   }
 }
 

@@ -1,8 +1,9 @@
 /** Creates the instances in which an evaluation plays. */
 
 import { describedVector } from '../../envs/fit/described.ts'
+import { vectorOfSingles } from '../../envs/javascript/vector.ts'
 import type { Options } from '../../envs/options.ts'
-import { findEnvironment, makeVectorEnv, takesTurns, vectorOfInstances } from '../../envs/registry.ts'
+import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../envs/registry.ts'
 import { isOwnVector, makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
 import { RULE, ruleError, ruleParts } from '../../envs/rules/option.ts'
 import { RESTS } from '../../envs/singles/resting.ts'
@@ -51,7 +52,7 @@ export function evaluatedInstances(
       ? makeInstances(placed, copies, options, kind === 'builtin' ? undefined : faults, workers)
       : inPython
         ? makeVectorEnv(id, copies, { ...options, processes: copies }, faults)
-        : vectorOfInstances(id, [options], () => describedVector(id, given).actionMasks !== undefined, faults)
+        : vectorOfSingles(id, () => makeEnv(id, options), { masked: describedVector(id, given).actionMasks !== undefined }, faults)
   // In TypeScript only an instance shows whether it has several agents or players, and such a one does not rest.
   const isResting = rests && (inPython || (vector.team ?? vector.movers) === undefined)
   const sharesSeed = kind !== 'builtin' && isOwnVector(id, options) && findEnvironment(id, given).vector?.seedsRows !== true

@@ -32,7 +32,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
   ],
   mend: [
     [['absurd_value'], 'a value lies [far outside the others](algorithms.md#rewards-and-outliers), and is kept from spoiling the statistics'],
-    [['actor_restarted', 'bridge_restart'], 'an environment [failed](environments.md#when-an-environment-fails) and was replaced'],
+    [['actor_restarted'], 'an environment [failed](environments.md#when-an-environment-fails) and was replaced'],
     [['shared_file'], 'evaluations and training [write one file](environments.md#logs-and-videos)'],
     [['index_moved'], '[`{index}`](environments.md#external-simulators) starts above 0'],
     [['saved_elsewhere'], 'the data folder cannot take [the last checkpoint](policies.md#checkpoints), so another folder has it'],

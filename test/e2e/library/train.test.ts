@@ -124,7 +124,7 @@ test('a rare exception is printed with its stack, and one that keeps coming is t
   await train(failing(rare), { ...quiet(), ...options })
   assert.match(
     stderr(),
-    /^Grapevine: Environment \d+ of Shop-env-v0 was recreated: the shelf is empty\..*\nRangeError: the shelf is empty\n +at /,
+    /^Grapevine: Environment \d+ of Shop-env-v0 threw "the shelf is empty"; it was recreated and its episode was cut\..*\nRangeError: the shelf is empty\n +at /,
   )
   const isCaused = (message: RegExp) => (thrown: GrapevineError) => message.test(thrown.message) && thrown.cause === error
   await assert.rejects(train(failing(rare), { ...quiet(), until: 'plateau', restartEnvs: false }), isCaused(/with restartEnvs: true/))

@@ -56,7 +56,10 @@ for (const algorithm of ['impala', 'apex', 'a3c']) {
     await updateUntil(learner, () => learner.updates > 30 && learner.progress(false, null).actors!.restarts >= 3)
     const { actors, statistics } = learner.progress(false, null)
     assert.equal(actors!.restarts, 3)
-    assert.match(actors!.lastFault!, /^Actor [01]: Environment \d of Test\/Faulty-v0 was recreated: the door is stuck\.$/)
+    assert.match(
+      actors!.lastFault!,
+      /^Actor [01]: Environment \d of Test\/Faulty-v0 threw "the door is stuck"; it was recreated and its episode was cut\.$/,
+    )
     assert.equal(statistics['actors/restarts'], 3)
     learner.dispose()
   })
@@ -150,7 +153,10 @@ for (const algorithm of ['a2c', 'a3c', 'apex', 'impala', 'ppo']) {
       while (!JSON.stringify(events.at(-1) ?? null).includes('so far: 3')) await nextTurn()
       const last = events.at(-1)
       assert.ok(last?.event === 'warning' && last.code === 'actor_restarted')
-      assert.match(last.message, /^Environment \d of Test\/Faulty-v0 was recreated: the door is stuck\. Restarts so far: 3\.$/)
+      assert.match(
+        last.message,
+        /^Environment \d of Test\/Faulty-v0 threw "the door is stuck"; it was recreated and its episode was cut\. Restarts so far: 3\.$/,
+      )
     },
   )
 }

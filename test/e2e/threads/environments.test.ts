@@ -6,12 +6,8 @@ import { test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
 import { makeVectorEnv, stepsInThreads } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
-import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
-import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { passPrintsOn } from '../../../src/util/prints.ts'
-import { faultySettings } from '../../support/faulty.ts'
-import { machineOf } from '../../support/machine.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator, until } from '../../support/simulators.ts'
 
@@ -60,7 +56,7 @@ test('steps, masks, agents, indices, faults, saved states, pictures and prints a
   assert.deepEqual([stepsInThreads(market), stepsInThreads('CartPole-v1')], [true, false])
   for (const agents of [1, 3]) {
     const alone = played(agents, 1)
-    assert.ok(alone.faults.includes('Environment 14 of market-v0 was recreated: the market crashed.'))
+    assert.ok(alone.faults.includes('Environment 14 of market-v0 threw "the market crashed"; it was recreated and its episode was cut.'))
     assert.deepEqual(alone.printed, ['drawing 4\n'])
     assert.deepEqual(played(agents, agents === 1 ? 3 : 2), alone)
   }
@@ -122,7 +118,7 @@ test('an instance that cannot be created beside others, or ends its thread, is n
   const vector = makeVectorEnv(market, 2, { ...NAMED, exits: 1 }, undefined, 2)
   const out = allocateBuffers(vector)
   vector.reset(1, out.observations)
-  assert.throws(() => vector.step(actionsOf(vector, 0), out), { code: 'environment_failed', message: /leave out process\.exit\(\)/ })
+  assert.throws(() => vector.step(actionsOf(vector, 0), out), { code: 'environment_failed', message: /Leave out process\.exit\(\)/ })
   vector.close()
 })
 
@@ -137,18 +133,4 @@ test('closing in the middle of a step closes every instance, and ends the proces
   assert.deepEqual([closed.length, peak.toSorted()], [4, ['10', '7', '8', '9']])
   await until(() => running(made).length === 0)
   assertAllEnded(log)
-})
-
-function inWorkers(settings: LearnerSettings, workers: number): LearnerSettings {
-  const environments = Number(settings.algorithm.hyperparameters.environments)
-  return { ...settings, machine: machineOf({ workers, environments }) }
-}
-
-test('an instance that hangs in a worker is reported, and the learner goes on', async () => {
-  const hanging = faultySettings('a2c', { faults: new Int32Array(new SharedArrayBuffer(4)).fill(1), hangs: true })
-  const learner = await startLearnerThread(inWorkers({ ...hanging, deterministic: true }, 2), undefined, undefined, 2_000)
-  await learner.run()
-  const { actors } = await learner.reach(50)
-  await learner.stop()
-  assert.match(actors!.lastFault!, /^Test\/Faulty-v0 did not come back from a step for 2 s/)
 })

@@ -155,16 +155,6 @@ function serve(): void {
     } else if (fault === 'flags') {
       rows[flagsAt] = 3
       answer(17, sequence, whole)
-    } else if (fault === 'lose') {
-      // The episode of the second row; what its final observation says is nothing.
-      answer(19, sequence, words({ row: 1, reason: 'raised ValueError: bad day' }))
-      rows[flagsAt + count + 1] = 2
-      seeds[1]! += 500
-      ages[1] = 0
-      show(observationsAt + 8, 1)
-      answer(17, sequence, autoreset ? rows.subarray(0, finalsAt + 8) : whole)
-    } else if (fault === 'give up') {
-      answer(18, sequence, words({ code: 'faults', times: 6, reason: 'raised ValueError: bad day' }))
     } else {
       answer(17, sequence, whole)
     }

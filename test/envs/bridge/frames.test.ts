@@ -2,8 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   decodeHeader,
-  endLost,
-  finalsAgree,
   HEADER_BYTES,
   isRowsLength,
   KIND,
@@ -11,6 +9,7 @@ import {
   resetFrame,
   rowsLayout,
   setSequence,
+  unpackRows,
 } from '../../../src/envs/python/frames.ts'
 import type { Form } from '../../../src/envs/python/tasks/form.ts'
 
@@ -76,40 +75,20 @@ test('only lengths that rows can have are taken, and only as many final observat
   payload[layout.terminatedAt] = 1
   payload[layout.truncatedAt] = 1
   payload[layout.truncatedAt + 2] = 1
-  assert.equal(finalsAgree(layout, payload, 72, true), true)
-  assert.equal(finalsAgree(layout, payload, 64, true), false)
-  assert.equal(finalsAgree(layout, payload, 72, false), false)
-  assert.equal(finalsAgree(layout, payload, 56, false), true)
+  const isValid = (length: number, autoreset: boolean) => unpackRows(layout, payload, length, autoreset) === null
+  assert.deepEqual(
+    [isValid(72, true), isValid(64, true), isValid(80, true), isValid(72, false), isValid(56, false)],
+    [true, false, false, false, true],
+  )
   payload[layout.truncatedAt + 1] = 2
-  assert.equal(finalsAgree(layout, payload, 80, true), true)
-  payload[layout.truncatedAt + 1] = 3
-  assert.equal(finalsAgree(layout, payload, 80, true), false)
+  assert.equal(isValid(80, true), false)
 })
 
-test('a lost episode ends where it was last seen, with the mask that it had there', () => {
-  const layout = rowsLayout(3, form('u8', [1], 'info'))
-  const last = new Uint8Array(layout.maxBytes)
-  last.set([11, 12, 13], layout.observationsAt)
-  last.set([1, 0, 0, 1, 1, 1], layout.masksAt)
-  const answered = () => {
-    const next = new Uint8Array(layout.maxBytes)
-    next.set([21, 22, 23], layout.observationsAt)
-    next.set([1, 2, 0], layout.truncatedAt)
-    // The first row ended by itself at 31; of the second, Python does not know where.
-    next.set([31, 99], layout.finalsAt)
-    return next
-  }
-  const next = answered()
-  assert.equal(endLost(layout, next, last, true, false), 1)
-  assert.deepEqual([...next.subarray(layout.truncatedAt, layout.truncatedAt + 3)], [1, 1, 0])
-  assert.deepEqual([...next.subarray(layout.finalsAt)], [31, 12, 0])
-  assert.deepEqual([...next.subarray(layout.observationsAt, layout.finalsAt)], [21, 22, 23])
-  // Masks of final observations lie behind the others.
-  assert.deepEqual([...next.subarray(layout.masksAt, layout.masksAt + 12)], [0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0])
-  const all = answered()
-  assert.equal(endLost(layout, all, last, true, true), 0)
-  assert.deepEqual([...all.subarray(layout.truncatedAt, layout.truncatedAt + 3), ...all.subarray(layout.finalsAt)], [1, 1, 1, 11, 12, 13])
-  const single = answered()
-  endLost(layout, single, last, false, false)
-  assert.deepEqual([...single.subarray(layout.observationsAt, layout.finalsAt)], [21, 12, 23])
+test('final observations, which come without gaps, move to their rows', () => {
+  const layout = rowsLayout(4, form('u8', [1]))
+  const payload = new Uint8Array(layout.maxBytes)
+  payload.set([0, 1, 1, 1], layout.truncatedAt)
+  payload.set([11, 12, 13], layout.finalsAt)
+  assert.equal(unpackRows(layout, payload, layout.finalsAt + 3, true), null)
+  assert.deepEqual([...payload.subarray(layout.finalsAt + 1)], [11, 12, 13])
 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { FAULT_MARK } from '../../../src/envs/infos/fault-mark.ts'
+import { BY_OWN_FAULT } from '../../../src/envs/infos/fault-mark.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { scratchFolder } from '../../support/scratch.ts'
@@ -157,7 +157,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     })
     const two = [1, 2, 'over', 1, 2, 'over']
     assert.deepEqual(steps, [...two, 1, 'cut at 1', 1, 'cut at 1', ...two, 1, 'cut at 1'])
-    assert.deepEqual([out.rewards[0], env.finalInfo!(0)], [0, { [FAULT_MARK]: 1 }])
+    assert.deepEqual([out.rewards[0], env.finalInfo!(0)], [0, BY_OWN_FAULT])
     const slipped = 'raised ValueError: slipped (clumsy.py, line 17)'
     assert.deepEqual(
       told,

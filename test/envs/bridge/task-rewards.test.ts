@@ -5,8 +5,9 @@ import { describe, test } from 'node:test'
 import { RunningEpisodes } from '../../../src/envs/agents/running-episodes.ts'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { readInfo, SUM_PREFIX } from '../../../src/envs/infos/read.ts'
+import { vectorOfSingles } from '../../../src/envs/javascript/vector.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
-import { findEnvironment, makeVectorEnv, vectorOfInstances } from '../../../src/envs/registry.ts'
+import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { imports, withoutGymnasium } from './support.ts'
@@ -63,7 +64,7 @@ describe("a task's own returns", { skip: withoutGymnasium() }, () => {
 
   test('single instances, whose options vary', () => {
     const options = { kind: 'normalised' }
-    assertUnscaled(vectorOfInstances(idOf('scaled.py', options), [options], () => false))
+    assertUnscaled(vectorOfSingles('scaled', () => makeEnv(idOf('scaled.py', options), options), { masked: false }))
   })
 
   const VECTORS = [

@@ -7,25 +7,24 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seeds (of each
            world's constructor), separateRandom, keepsVariant, rule, rests, attributes (the file of set_attr), answerFile,
            use (what the instances are for: grapevine_bridge/records),
-           maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
+           maxEpisodeSteps (null: none), autoreset, mask                                                    -> READY, JSON: the spaces
     OPEN   JSON: describes, task, arguments, use, single; only as the first request                         -> READY, JSON: what the task is like
     OPEN   JSON: "times", after that                                    -> READY, JSON: what the described instance's steps and resets cost
     OPEN   JSON: "load", which imports Gymnasium and no code of the user's                                  -> READY
     OPEN   JSON: null, which closes the instances                       -> READY, JSON: whether a further OPEN of the same task may follow
-    RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
-    STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
+    RESET  flags u8[w] (2: made anew first) padded to 8, seeds u64[w] (all ones: the stream goes on), JSON  -> ROWS
+    STEP   actions i32[n] or f32[n, a], then flags u8[n] of the rows that are not stepped                   -> ROWS
     DIRECT as STEP, but the rows and notices go to the answer file (grapevine_bridge/answer_file.py)
-    PARTIAL as DIRECT, followed by flags u8[n] of the rows that are not stepped
     RENDER row u32                                                                                          -> PICTURE
     MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
     GOALS  k u32, achieved and desired goals f32[k, 2, g], a line with the info of each                      -> REWARDS
     REWARDS flags u8 (goals.py), then rewards f32[k] and perhaps terminated u8[k], or why there are none
-    ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
+    ROWS   rewards f64[n], terminated u8[n], truncated u8[n], with several agents
            present u8[n] and over for all u8[n], in a game who moves u8[n] and whose view the final observation is u8[n],
            action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none
-    NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step), or a step's infos for compute_reward,
+    NOTICE JSON: a fault (envs/host/protocol.ts), or the numbers in the last info of its episode (without autoreset: of its step), or a step's infos for compute_reward,
            or its rewards beneath wrappers that scale them; any number of them come before an answer
     ALIVE  one byte: another call of an instance begins, and has the whole deadline; any number of them come before an answer, and while closing
     FAILED JSON: why a request could not be answered; the child ends after it
@@ -65,7 +64,7 @@ OWN_MODULES = set(sys.modules)
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
-OPEN, RESET, STEP, RENDER, MOVE, DIRECT, PARTIAL = 1, 2, 3, 4, 5, 6, 7
+OPEN, RESET, STEP, RENDER, MOVE, DIRECT = 1, 2, 3, 4, 5, 6
 READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE, MOVED = 16, 17, 18, 19, 20, 21, 22
 GOALS, REWARDS = 8, 25
 STREAM_GOES_ON = 2**64 - 1
@@ -163,8 +162,6 @@ def serve(pipes):
         kind, sequence, payload = message
         try:
             if kind == DIRECT or kind == STEP:
-                ended = rows.step(payload)
-            elif kind == PARTIAL:
                 ended = rows.step(payload[: -rows.count], payload[-rows.count :])
             elif kind == RESET:
                 ended = reset(rows, payload)
@@ -215,7 +212,7 @@ def serve(pipes):
             pipes.write_json(FAILED, sequence, refusal.json)
             return
         length = rows.fixed_bytes + ended * rows.row_bytes
-        if kind == DIRECT or kind == PARTIAL:
+        if kind == DIRECT:
             answer_file.write(sequence, memoryview(rows.frame)[HEADER.size : HEADER.size + length], rows.notices)
             rows.notices.clear()
             continue

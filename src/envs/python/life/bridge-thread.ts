@@ -5,6 +5,10 @@
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { WORKER } from '../files.ts'
+import type { WorkersJob } from '../worker.ts'
+import type { DescribeJob } from './serve-description.ts'
+
+export type BridgeJob = WorkersJob | DescribeJob
 
 const preloaded: Worker[] = []
 let keepsProcess = false
@@ -41,12 +45,15 @@ export function endBridgeAhead(): void {
 }
 
 /**
- * Gives `work` to a bridge thread, and transfers `work.port` to that thread. The thread does not keep the process alive, even if the
+ * Gives `job` to a bridge thread, and transfers the ports of its links. The thread does not keep the process alive, even if the
  * environment is never closed.
  */
-export function startBridgeThread(work: { readonly port: MessagePort }): Worker {
+export function startBridgeThread(job: BridgeJob): Worker {
   const worker = preloaded.shift() ?? loadingThread()
-  worker.postMessage(work, [work.port])
+  worker.postMessage(
+    job,
+    job.links.map(({ port }) => port as MessagePort),
+  )
   return worker
 }
 

@@ -1,25 +1,46 @@
-import { GrapevineError, messageOf } from '../../../util/errors.ts'
+/** The bridge thread's side of describing.ts. */
+import { failure, type Link, OPENING, type Reply, respond } from '../../host/threads/link.ts'
 import type { CallTimes } from '../../step-cost.ts'
 import { ChildFailure, PythonChild } from '../child.ts'
+import type { PythonTask } from '../tasks/names.ts'
+import type { BridgeOptions } from '../tasks/options.ts'
 import { noAnswer } from '../tasks/refusals.ts'
-import type { Described, DescribeJob, DescribeThreadData, Reply } from './describing.ts'
 import { keepSpare, leaveChild, takeKeptChild } from './kept-child.ts'
 import { otherHashSeeds } from './spawn-options.ts'
 import { startWorker } from './start.ts'
 
-export async function serveDescription({ job, keepsProcess, port, done }: DescribeThreadData): Promise<void> {
-  const notes: string[] = []
-  // Training's instances print what this one prints, so only Grapevine's own lines are shown.
-  const outcome = await described(job, keepsProcess, (line) => line.startsWith('grapevine: ') && notes.push(line)).catch((thrown) => {
-    const { code, data } = thrown instanceof GrapevineError ? thrown : { code: 'bridge_lost', data: {} }
-    return { error: { code, data, message: messageOf(thrown) } }
-  })
-  port.postMessage({ ...outcome, notes } satisfies Reply)
-  Atomics.store(done, 0, 1)
-  Atomics.notify(done, 0)
+export interface Question {
+  /** The user's name for the task, for messages. */
+  readonly id: string
+  readonly task: PythonTask
+  readonly options: BridgeOptions
+  /** The further fields of the request (`describe` in bridge.py). */
+  readonly request: object
+  /** Whether a few steps are timed too. */
+  readonly timed: boolean
 }
 
-async function described(job: DescribeJob, keepsProcess: boolean, printed: (line: string) => void): Promise<Described> {
+/** The description is the answer to the opening call of the only link. */
+export interface DescribeJob {
+  readonly describes: Question
+  readonly keepsProcess: boolean
+  readonly links: readonly Link[]
+}
+
+export interface Described {
+  readonly description: unknown
+  /** Null if timing failed. */
+  readonly times?: CallTimes | null
+}
+
+export async function serveDescription({ describes, keepsProcess, links: [link] }: DescribeJob): Promise<void> {
+  // Training's instances print what this one prints, so only Grapevine's own lines are shown.
+  const print = (printed: string) => printed.startsWith('grapevine: ') && link!.port.postMessage({ printed } satisfies Reply)
+  const answer = described(describes, keepsProcess, print).then((value) => ({ id: OPENING, value }))
+  respond(link!, await answer.catch((error) => failure(OPENING, error)))
+}
+
+async function described(job: Question, keepsProcess: boolean, printed: (line: string) => void): Promise<Described> {
   const { id, task, options, request, timed } = job
   // The files that an import reads are seen only in a process that has not made that import.
   await takeKeptChild(null)
@@ -39,13 +60,13 @@ async function described(job: DescribeJob, keepsProcess: boolean, printed: (line
 }
 
 /** A process with another hash seed cannot be forked, so the one that will repeat the rehearsal's sample starts early. */
-function startSpare(job: DescribeJob): void {
+function startSpare(job: Question): void {
   const loaded = (child: PythonChild) => child.tell('open', 'load', job.options.startTimeoutMs).then(() => child)
   keepSpare(job, newChild(job, ignored).then(loaded))
 }
 
 /** The process gets one NumPy thread, as a fork has. */
-async function newChild({ id, options }: DescribeJob, printed: (line: string) => void): Promise<PythonChild> {
+async function newChild({ id, options }: Question, printed: (line: string) => void): Promise<PythonChild> {
   const started = await startWorker({ ...options, separateRandom: true }, null, [])
   return new PythonChild(id, options, started, { lost: ignored, alive: ignored, notice: ignored, printed })
 }

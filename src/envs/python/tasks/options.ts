@@ -7,13 +7,14 @@
 
 import type { InstanceUse } from '../../../ports/files.ts'
 import { useOf } from '../../indexed.ts'
+import { STEP_TIMEOUT_MS } from '../../life/limits.ts'
 import { wrongOption } from '../../options.ts'
 import { RULE } from '../../rules/option.ts'
 import { RESTS } from '../../singles/resting.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
-import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
+import { PROCESSES_MAX, START_TIMEOUT_MS } from '../limits.ts'
 import { ATTRIBUTES_FILE } from './attributes.ts'
 import { FIRST_ENVIRONMENT } from './first-environment.ts'
 

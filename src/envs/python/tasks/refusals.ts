@@ -4,7 +4,6 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
 import { userShell } from '../../../util/shell/user-shell.ts'
-import { oneInstanceHint } from '../../indexed.ts'
 import { tooManyRows } from '../../max-rows.ts'
 import { pettingZooMeant } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
@@ -57,7 +56,7 @@ export function ending(status: number | null, signal: string | null, stderr: str
  * Converts a refusal, the code and details with which the Python process says why it cannot use an environment, to an error. `words` is the
  * user's name for the environment.
  */
-export function refused(words: string, python: string, refusal: unknown, isIndexed = false): GrapevineError {
+export function refused(words: string, python: string, refusal: unknown): GrapevineError {
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
     new GrapevineError(code, 'local', message, {
@@ -155,12 +154,6 @@ export function refused(words: string, python: string, refusal: unknown, isIndex
       return fail('environment_failed', `${words} cannot be made: it ${said.reason}.`, { making: said.reason })
     case 'begin':
       return fail('environment_failed', `${words} cannot begin an episode: its reset ${said.reason}; correct the environment.`)
-    case 'faults':
-      return fail(
-        'environment_failed',
-        `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${oneInstanceHint(isIndexed)}` : 'correct the environment'}.`,
-        { stillSteps: said.stillSteps === true },
-      )
     case 'rows':
       return tooManyRows(words, String(said.part), Number(said.rows), Number(said.limit))
     case 'space':
@@ -190,8 +183,6 @@ function notZeroSum(words: string, { names, rewards, mover, ended }: Move): stri
   const given = names.map((name, i) => `${rewards[i]} to ${name}`).join(' and ')
   return `${words} gave the rewards ${given} for one move, and ${GAMES}; give one player the negative of what the other gets.${penalty}`
 }
-
-const IN_USE = /address already in use|EADDRINUSE|only one usage of each socket address/i
 
 /** The refusal codes which mean that the name was not found. */
 const NOT_FOUND = ['unknown', 'module', 'import']

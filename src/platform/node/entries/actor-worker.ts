@@ -9,13 +9,13 @@ import { isLeaving } from '../../../envs/life/threads.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import type { ActorLife } from '../../../learn/collect/actors.ts'
 import { outageOf } from '../../../learn/collect/environments.ts'
+import { plainError } from '../../../util/threads/thread-errors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, restsWord, STOP } from '../learner/actor-protocol.ts'
 import { threadWaiting } from '../learner/waiting.ts'
 import { ACTOR_PAUSE_MS, LEARNER_NICENESS, MAX_ACTOR_PAUSE_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
-import { plainError } from '../threads/thread-errors.ts'
 
 const { job, index, restarts, life: words, worked } = workerData as ActorThreadData
 const waiting = worked && threadWaiting(worked, (outage) => parentPort!.postMessage({ outage } satisfies ActorFault))

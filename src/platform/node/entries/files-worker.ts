@@ -5,13 +5,13 @@
 
 import { workerData } from 'node:worker_threads'
 import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
+import { ENDED, type Link, OPENING, respond, setLife } from '../../../envs/host/threads/link.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
 import { moduleParts, registerModule } from '../../../envs/module/module.ts'
 import { makeVectorEnv } from '../../../envs/registry.ts'
 import { withoutTrials } from '../../../envs/trials/option.ts'
 import { glanceAt } from '../modules/glance.ts'
 import { importOwn } from '../modules/sources.ts'
-import { ENDED, type Link, OPENING, respond, setLife } from '../modules/transport/protocol.ts'
 import { type FilesJob, watchUsedFiles } from '../modules/used-files.ts'
 
 const { file, options, isRemote, ...link } = workerData as FilesJob & Link

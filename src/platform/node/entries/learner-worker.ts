@@ -33,6 +33,7 @@ import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { drain } from '../../../util/threads/shared.ts'
+import { plainError } from '../../../util/threads/thread-errors.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
@@ -60,7 +61,6 @@ import { follow } from '../shards/follower.ts'
 import { SharedLink } from '../shards/shared-link.ts'
 import { inheritKernelRanking, shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
-import { plainError } from '../threads/thread-errors.ts'
 
 const { port, mailbox } = workerData as LearnerThreadData
 

@@ -4,6 +4,7 @@
  */
 
 import { workerData } from 'node:worker_threads'
+import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from '../../../envs/host/threads/link.ts'
 import { asProgram, keepOpen } from '../../../envs/life/instances.ts'
 import { ENDING_POLL_MS } from '../../../envs/life/limits.ts'
 import { isLeaving } from '../../../envs/life/threads.ts'
@@ -12,7 +13,6 @@ import { passPrintsOn, showPrinted } from '../../../util/prints.ts'
 import { importedModule } from '../modules/own-module.ts'
 import { InstanceOwner } from '../modules/remote/owner.ts'
 import { followChance } from '../modules/seeded-chance.ts'
-import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from '../modules/transport/protocol.ts'
 
 const { file, ...link } = workerData as Link & { readonly file: string }
 

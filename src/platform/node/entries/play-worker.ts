@@ -4,6 +4,7 @@
  */
 import { workerData } from 'node:worker_threads'
 import { createEngine } from '../../../engines/create.ts'
+import { UNHEARD } from '../../../envs/host/supervisor.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { usedFor } from '../../../envs/role.ts'
 import { playedVector } from '../../../learn/evaluate/match.ts'
@@ -32,7 +33,7 @@ async function prepare(settings: LearnerSettings) {
   const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
-  const seen = playedVector(settings, makeVectorEnv(id, 1, usedFor(id, { ...options, ...drawn }, use)))
+  const seen = playedVector(settings, makeVectorEnv(id, 1, usedFor(id, { ...options, ...drawn }, use), UNHEARD))
   const player = new Player(seen, settings.network, engine, seededRandom(settings.actorSeed, 'play'))
   const featureImportance = new FeatureImportance(settings, engine)
   return {

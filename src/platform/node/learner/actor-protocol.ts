@@ -3,7 +3,7 @@
  * entries per actor: a progress counter ("beats"), and whether the actor is deliberately idle.
  */
 import type { ActorJob } from '../../../learn/collect/actors.ts'
-import type { PlainError } from '../threads/thread-errors.ts'
+import type { PlainError } from '../../../util/threads/thread-errors.ts'
 
 export const STOP = 0
 const WORDS_PER_ACTOR = 2

@@ -5,15 +5,15 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { startWorker } from '../../../envs/host/threads/start-worker.ts'
 import { endThread } from '../../../envs/life/threads.ts'
 import { TOO_MANY_ROWS } from '../../../envs/max-rows.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../../../learn/collect/actors.ts'
 import { messageOf } from '../../../util/errors.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import { restoredError } from '../../../util/threads/thread-errors.ts'
 import { ACTOR_HANG_MS, ACTOR_PAUSE_MS, ACTOR_WATCH_MS } from '../limits.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
-import { restoredError } from '../threads/thread-errors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, lifeWords, restsWord, STOP } from './actor-protocol.ts'
 
 /** Lets actors wait for their environments. The members are those of `Waiting`, but `tell` also gets the actor's index. */

@@ -10,8 +10,8 @@ import type { knownDescriptions } from '../../../envs/python/tasks/description.t
 import type { GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { PlainError } from '../../../util/threads/thread-errors.ts'
 import type { ShardData } from '../shards/protocol.ts'
-import type { PlainError } from '../threads/thread-errors.ts'
 import type { SharedState } from './shared-state.ts'
 
 /**

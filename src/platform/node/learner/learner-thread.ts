@@ -12,8 +12,8 @@
  * set, averaging steps are added to snapshots and saved states here, and `reach` and the UNAWAITED calls need no answer.
  */
 
+import { isEnvironmentGivenUp } from '../../../envs/host/fault-texts.ts'
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
-import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName, requireMix } from '../../../learn/calls.ts'
 import { withNewEpisodes } from '../../../learn/new-episodes.ts'
@@ -26,11 +26,11 @@ import { follow, unlessAborted } from '../../../util/abort.ts'
 import { checking } from '../../../util/advice.ts'
 import { within } from '../../../util/deadline.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { restoredError } from '../../../util/threads/thread-errors.ts'
 import { systemClock } from '../clock.ts'
 import { CLOSING_MS, LEARNER_ANSWER_MS, LEARNER_HANG_MS, LEARNER_STOP_MS, OUTAGE_ANSWER_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
-import { restoredError } from '../threads/thread-errors.ts'
 import { CURRENT, type LearnerReply, REDUCED, type ThreadCall } from './learner-protocol.ts'
 import { OpenCalls } from './open-calls.ts'
 import { PromptState } from './prompt-state.ts'

@@ -1,8 +1,8 @@
 /** Lets a learner's or an actor's thread wait for its environment (envs/outage), and tracks in the main thread which threads do. */
 
+import type { Waiting } from '../../../envs/host/outage/outage.ts'
 import { beforeCall } from '../../../envs/life/instances.ts'
-import type { Waiting } from '../../../envs/outage/outage.ts'
-import { LEAVE_WATCH_MS } from '../../../envs/python/limits.ts'
+import { LEAVE_WATCH_MS } from '../../../envs/life/limits.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 
 /** `meanwhile` is called regularly while the thread sleeps. */

@@ -4,6 +4,7 @@
  */
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
+import { startWorker } from '../../../envs/host/threads/start-worker.ts'
 import { endThread } from '../../../envs/life/threads.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Progress } from '../../../ports/learner.ts'
@@ -11,12 +12,11 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { GrapevineError } from '../../../util/errors.ts'
 import { asError } from '../../../util/errors.ts'
 import { drain, sharedWords } from '../../../util/threads/shared.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import { crashed, restoredError } from '../../../util/threads/thread-errors.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
 import type { ShardData } from '../shards/protocol.ts'
 import { watch } from '../threads/called-thread.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
-import { crashed, restoredError } from '../threads/thread-errors.ts'
 import {
   type LearnerMessage,
   type LearnerReply,

@@ -8,6 +8,8 @@ import { dirname, relative, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { fileDigest } from '../../../envs/files/digest.ts'
 import { rawVersions } from '../../../envs/files/upgrade-digests.ts'
+import { threadChannels } from '../../../envs/host/threads/channels.ts'
+import { withRole } from '../../../envs/indexed.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../envs/life/limits.ts'
 import { type Exported, moduleParts, registerModule } from '../../../envs/module/module.ts'
@@ -29,7 +31,7 @@ import { onThrown } from '../../../util/thrown.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { systemClock } from '../clock.ts'
 import { noteStack } from '../notes.ts'
-import { followingAttributes } from './attributes.ts'
+import { followingAttributes, portable } from './attributes.ts'
 import { type Glance, glanceAt, standingIn } from './glance.ts'
 import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
@@ -37,7 +39,6 @@ import { guardFiles } from './records/guard.ts'
 import { remoteModule } from './remote/instance.ts'
 import { plain } from './remote/plain.ts'
 import { importFault, importOwn } from './sources.ts'
-import { threadedVector } from './threaded/vector.ts'
 import { usedFilesOf, watchUsedFiles } from './used-files.ts'
 
 interface Found extends Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> {
@@ -177,7 +178,9 @@ export async function awaitingIfNeeded<T>(work: () => T | Promise<T>): Promise<T
 /** The fields of the environment's spec that follow from `module`, and so need no instance to find out. */
 function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals' | 'isRemote'> {
   return {
-    ...(lentName(module.file) === null && { inThreads: (job) => threadedVector(module, job) }),
+    ...(lentName(module.file) === null && {
+      inThreads: (job) => threadChannels(module, { ...job, options: portable(withRole(job.options)) }),
+    }),
     ...(module.masked === undefined ? {} : { players: module.players ?? 1, goals: module.goals }),
     ...(module.isRemote && { isRemote: true }),
   }

@@ -17,7 +17,7 @@ import { closing, record, SEED } from '../../../envs/rehearsal/recording.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
-import type { VectorBuffers } from '../../../envs/types.ts'
+import type { FaultFacts, FaultTeller, VectorBuffers } from '../../../envs/types.ts'
 import { imageOf } from '../../../envs/wrappers/image.ts'
 import { holesProblem, imagesIn } from '../../../learn/defaults/images.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
@@ -76,14 +76,14 @@ export function tryOut(id: string, trying: Trying): Tried {
 export function examine(id: string, trying: Trying, instances: number): Preflight {
   const { path, options, enter } = trying
   let seen: ReturnType<typeof stepped>
-  const faults: string[] = []
+  const faults: (FaultFacts & { readonly message: string })[] = []
   try {
-    seen = stepped(id, trying, instances, CHECK_STEPS, (message) => faults.push(message))
+    seen = stepped(id, trying, instances, CHECK_STEPS, (message, facts) => faults.push({ ...facts, message }))
     enter('check')
   } catch (error) {
     enter('check')
     // The contract check (`problemsOf`) tests single instances against the environment interface. That check would add nothing if the
-    // user's own function threw, or in Python, where a failed instance is recreated without the check noticing.
+    // user's own function threw, or in Python, whose server has checked the results.
     const found =
       error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
         ? problemsOf(id, options, PREFLIGHT_STEPS, 1)
@@ -92,14 +92,13 @@ export function examine(id: string, trying: Trying, instances: number): Prefligh
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
   const steps = Math.min(CHECK_STEPS, Math.ceil(PREFLIGHT_STEPS_MS / stepMs))
-  // Skip the contract check (`problemsOf`) for a Python environment with faults. A failed instance is recreated without the check noticing,
-  // so the faults would look like nondeterminism.
+  // In Python, the contract check (`problemsOf`) would only meet the same fault again.
   const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
-  const isMove = sourceOf(id).inPython && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
+  const isMove = fault?.isRaised === true && !masked && choicesOf(actionSpace) > 0
   const images = imagesIn(observationSpace, actionSpace, seen.contents)
   const problems = [
-    ...(found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]),
+    ...(found.length > 0 || fault === undefined ? found : [fault.message, ...(isMove ? [maskHint('info["action_mask"]')] : [])]),
     ...[holesProblem(observationSpace, seen.contents, images) ?? []].flat(),
   ]
   const read = images.reduce((space, image) => imageOf(space, image.options).space, observationSpace)
@@ -131,7 +130,7 @@ export function examine(id: string, trying: Trying, instances: number): Prefligh
 }
 
 /** Records and times some random steps in a vector environment, as training would create it. */
-function stepped(id: string, trying: Trying, rows: number, steps: number, tell: (fault: string) => void) {
+function stepped(id: string, trying: Trying, rows: number, steps: number, tell: FaultTeller['tell']) {
   const { options, enter, nowMs, chance } = trying
   enter('make')
   const beganMs = nowMs()
@@ -184,9 +183,7 @@ function problemsOf(id: string, options: Readonly<Record<string, unknown>>, step
 
 function problemOf(error: unknown, path: string): string {
   if (!(error instanceof GrapevineError)) return `making it threw "${messageOf(error)}"${placeHint(error, path)}.`
-  const { reason, thrown } = error.data
-  if (error.code !== 'environment_failed' || typeof reason !== 'string') return error.message
-  return thrown === true ? `it throws "${reason}" again and again.` : `${reason}.`
+  return typeof error.data.problem === 'string' ? `${error.data.problem}.` : error.message
 }
 
 /** A hint for a missing file that was looked up in the working directory but exists beside the module. Empty for any other error. */

@@ -9,14 +9,14 @@ import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { TRACKING_MS } from '../../../envs/files/limits.ts'
 import type { FileSource, UsedFiles } from '../../../envs/files/used.ts'
+import { Connection, type GiveUp, startLinked } from '../../../envs/host/threads/connection.ts'
+import { ENDED } from '../../../envs/host/threads/link.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { type Glance, instanceOptions } from './glance.ts'
 import { watchOpened } from './opened.ts'
 import { guardFiles } from './records/guard.ts'
 import { isGrapevines, modulesOf } from './sources.ts'
-import { Connection, type GiveUp, startHost } from './transport/connection.ts'
-import { ENDED } from './transport/protocol.ts'
 
 export interface FilesJob {
   readonly file: string
@@ -64,7 +64,7 @@ function track(job: FilesJob): UsedFiles {
     throw new GrapevineError('environment_module', 'local', message, { file: job.file })
   }
   // Discard this instance's output, because the training instances print the same.
-  const host = startHost('files-worker', job, { name: 'files', stdout: true, stderr: true })
+  const host = startLinked('files-worker', job, { name: 'files', stdout: true, stderr: true })
   try {
     return new Connection(host, giveUp).result() as UsedFiles
   } finally {

@@ -7,11 +7,11 @@ import { NO_FAULTS } from '../../../learn/collect/actors.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
+import { plainError, restoredError } from '../../../util/threads/thread-errors.ts'
 import { availableCores } from '../cores.ts'
 import { LATE, type LearnerMessage } from '../learner/learner-protocol.ts'
 import { readSharedState, type SharedState } from '../learner/shared-state.ts'
 import { endAhead, type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from '../learner/watched-thread.ts'
-import { plainError, restoredError } from '../threads/thread-errors.ts'
 import { connectShards, type ShardData, wakeShard } from './protocol.ts'
 
 /**

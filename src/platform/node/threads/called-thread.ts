@@ -7,11 +7,11 @@
  *   await thread.end()
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
+import { startWorker } from '../../../envs/host/threads/start-worker.ts'
 import { endThread } from '../../../envs/life/threads.ts'
 import { messageOf } from '../../../util/errors.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import { restoredError } from '../../../util/threads/thread-errors.ts'
 import type { CallMessage, Calls, ReplyMessage, ResultOf } from './serve-calls.ts'
-import { restoredError } from './thread-errors.ts'
 
 /**
  * Why a call failed. `threw`: an error without a code, inside or outside the call. `exited`: the thread exited by itself. `stalled`: see

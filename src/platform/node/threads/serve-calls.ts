@@ -3,7 +3,7 @@
  * structured-cloneable.
  */
 import { parentPort } from 'node:worker_threads'
-import { type PlainError, plainError } from './thread-errors.ts'
+import { type PlainError, plainError } from '../../../util/threads/thread-errors.ts'
 
 /** The functions that a thread offers, by name. */
 export type Calls = Readonly<Record<string, (...args: never[]) => unknown>>

@@ -15,7 +15,7 @@ from .actions import CHOICES_MAX
 from .infos import added
 from .life.instances import instances
 from .mask_sources import MASK
-from .refusal import Refusal, reason_of
+from .refusal import Refusal
 from .rewards import NUMBER_MAX
 
 # Gymnasium's step returns this many values, and that of the older Gym one fewer.
@@ -65,4 +65,4 @@ class PlainSteps:
             except Refusal:
                 raise
             except Exception as error:  # noqa: BLE001
-                rows.lose(at, reason_of(error))
+                rows.lose(at, error)

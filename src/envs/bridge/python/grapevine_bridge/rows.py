@@ -1,12 +1,10 @@
 """Worlds side by side, and the frame that tells of them: written in place, sent whole.
 
-A world that raises an exception or returns numbers that nobody can learn from loses its episode and is made anew; the other side ends the episode where
-it last saw it. The rules are those of single environments in TypeScript (singles/mending.ts): the episode is truncated and marked, and
-a world that does nothing but fail ends the run.
+A world that raises an exception or returns numbers that nobody can learn from is reported in a notice, and is not called again before its
+next reset. The supervisor (envs/host/supervisor.ts) decides what that costs, and when the world is made anew.
 """
 
 import math
-import random
 import sys
 
 import numpy
@@ -32,12 +30,8 @@ from .sequences import TooManyRows
 from .task_rewards import meter_of
 from .worlds import SharedWorld, SoloWorld
 
-# A seed stays below 2^31 when a vector adds its rows' indices (envs/seeds.ts).
-VECTOR_SEED_LIMIT = 2**31 - 2**20
-# In the place of a flag: the episode ended so, and where it was last seen.
-LOST = 2
-# The info of an episode that a fault of its own world ended (infos/fault-mark.ts).
-BROKEN = {"grapevine/fault": 1}
+# In the place of a reset's flag: the world is closed and made again first.
+ANEW = 2
 LATE_MASKS = f'Warning: info["{MASK}"] is ignored, because reset gave none; give one from reset on (None allows everything).'
 
 
@@ -45,32 +39,11 @@ def padded(length):
     return (length + 7) // 8 * 8
 
 
-class Faults:
-    """What befell one world; `limits`: see the request."""
-
-    def __init__(self, limits, seed):
-        self.limits = limits
-        self.seed = seed
-        # Since a step that went well, and since a whole episode or `recoveredSteps` steps.
-        self.barren = 0
-        self.in_a_row = 0
-        self.at = 0
-
-    def whole(self):
-        self.in_a_row = 0
-
-    def add(self, step, reason):
-        """Raises Refusal for one fault too many; `step`: that of the vector."""
-        self.barren = self.barren + 1 if step - self.at <= 1 else 1
-        self.in_a_row = 1 if step - self.at >= self.limits["recoveredSteps"] else self.in_a_row + 1
-        self.at = step
-        if self.barren > self.limits["barrenFaults"] or self.in_a_row > self.limits["brokenEpisodes"]:
-            raise Refusal("faults", times=self.in_a_row, reason=reason, stillSteps=self.barren <= self.limits["barrenFaults"])
-        self.seed = random.Random(self.seed).randrange(VECTOR_SEED_LIMIT)
-
-
 class Rows:
     """`header`: bytes of the frame before its payload. `notices`: what happened since somebody read them."""
+
+    # What a fault is of (envs/host/protocol.ts).
+    failing = "instance"
 
     def __init__(self, task, request, header):
         self.task, self.arguments, self.limit = task, request["arguments"], request["maxEpisodeSteps"]
@@ -100,7 +73,8 @@ class Rows:
         self.goal_infos = [""] * count if reads_info(self.worlds[0]) else None
         self.told_of_masks = False
         self.steps = 0
-        self.faults = [Faults(request["faults"], at) for at in range(len(self.worlds))]
+        # The rows that have failed since the last step began.
+        self.failed = set()
 
         width, masks = form.observations.width, form.choices if form.mask else 0
         dtype = numpy.dtype("u1" if form.observations.is_byte else "<f4")
@@ -158,13 +132,14 @@ class Rows:
                 # A time limit on the other side may have ended its episode.
                 if self.autoreset:
                     self.report(at)
-                self.begin(at, seed, options)
+                self.begin(at, seed, options, flags[at] == ANEW)
         return 0
 
     def step(self, payload, ignored=None):
         if self.ended:
             self.flags[:] = 0
         self.steps += 1
+        self.failed.clear()
         overdue = self.attributes.overdue(self.steps, self.worlds)
         self.ended = False
         if self.is_team:
@@ -178,7 +153,7 @@ class Rows:
                 try:
                     self.require_numbers(at)
                 except Trouble as trouble:
-                    self.lose(at, str(trouble))
+                    self.lose(at, trouble)
         if self.meters:
             measured = {at: meter() for at, meter in self.meters.items()}
             self.report_task_rewards(0, [measured.get(at) and measured[at][0] for at in range(self.count)])
@@ -203,7 +178,7 @@ class Rows:
             except Refusal:
                 raise
             except Exception as error:
-                self.lose(at, reason_of(error))
+                self.lose(at, error)
 
     def render(self, row):
         """Width, height and RGB bytes; 0, 0 and the reason where there is no picture."""
@@ -302,7 +277,6 @@ class Rows:
         """The episode of a world is over for all its agents."""
         rows = slice(at * self.agents, (at + 1) * self.agents)
         self.over[rows] = 1
-        self.faults[at].whole()
         if self.autoreset:
             self.report(at)
             self.begin(at, None, None)
@@ -318,28 +292,26 @@ class Rows:
 
     def report_task_rewards(self, first, rewards):
         """Tells the task's own rewards of the rows from `first` on. None stands for the reward in the frame."""
-        told = [None if own is None or flag == LOST else float(numpy.asarray(own).item()) for own, flag in zip(rewards, self.truncated[first:].tolist())]
+        told = [None if own is None or row in self.failed else float(numpy.asarray(own).item()) for row, own in enumerate(rewards, first)]
         # Clipping hides an infinite reward from the learner, and JSON cannot carry one.
         told = [None if own is None or math.isnan(own) else max(-NUMBER_MAX, min(NUMBER_MAX, own)) for own in told]
         self.notices.append({"row": first, "taskRewards": told})
 
-    def begin(self, at, seed, options):
-        """Until an episode has begun; a world that fails is made anew with another seed."""
+    def begin(self, at, seed, options, anew=False):
         self.forget_infos(at)
-        while True:
-            self.take_turn(at, seed)
-            try:
-                return self.reset_world(at, seed, options)
-            except TooManyRows:
-                raise
-            except Exception as error:
-                self.replace(at, reason_of(error) + ("" if seed is None else f" in reset with the seed {seed}"))
-                seed = self.faults[at].seed
+        if anew and not self.replace(at):
+            return
+        self.take_turn(at, seed)
+        try:
+            self.reset_world(at, seed, options)
+        except TooManyRows:
+            raise
+        except Exception as error:
+            self.fail(at, "reset", error)
 
     def take_turn(self, at, seed):
         instances.turn(at)
         if seed is not None:
-            self.faults[at].seed = seed
             seed_globals(seed)
             seed_before_reset(self.worlds[at].env, seed)
 
@@ -349,42 +321,36 @@ class Rows:
         self.require_numbers(at)
         self.admit(at)
 
-    def count_fault(self, at, reason):
-        self.faults[at].add(self.steps, reason)
-        self.notices.append({"row": at * self.agents, "reason": reason})
+    def fail(self, at, call, error, of=None):
+        """Reports a fault. What the world has written is cleared, so that it is not found again."""
+        fault = {"of": of or self.failing, "call": call, "reason": reason_of(error), "isRaised": not isinstance(error, Trouble)}
+        self.notices.append({"row": at * self.agents, **fault})
+        if of is None:
+            self.observations[at * self.agents : (at + 1) * self.agents] = 0
 
-    def lose(self, at, reason):
-        """Ends the episode of a world that failed."""
+    def lose(self, at, error):
+        """Reports a world that failed in its step."""
         rows = slice(at * self.agents, (at + 1) * self.agents)
-        faults = self.faults[at]
-        self.ended = True
-        self.over[rows] = 1
+        self.rewards[rows] = self.terminated[rows] = self.truncated[rows] = 0
+        self.failed.add(at)
         self.forget_infos(at)
-        if self.goal_infos is not None:
-            self.goal_infos[at] = ""
-        self.replace(at, reason)
-        self.rewards[rows] = self.terminated[rows] = 0
-        self.truncated[rows] = LOST
-        if self.autoreset:
-            self.notices.append({"row": at * self.agents, "info": BROKEN})
-            self.begin(at, faults.seed, None)
+        self.fail(at, "step", error)
 
-    def replace(self, at, reason):
-        """Makes a world anew. Raises Refusal for one that does nothing but fail."""
-        while True:
-            self.count_fault(at, reason)
-            try:
-                instances.close(self.worlds[at].env)
-            except Exception:
-                # It is broken and replaced; why is told already.
-                pass
-            try:
-                self.worlds[at] = self.made(at)
-                return
-            except Refusal as refusal:
-                if refusal.json["code"] != "make":
-                    raise
-                reason = refusal.json["reason"]
+    def replace(self, at):
+        """Makes a world anew, and returns whether that worked."""
+        try:
+            instances.close(self.worlds[at].env)
+        except Exception:
+            # It is broken and replaced; why is told already.
+            pass
+        try:
+            self.worlds[at] = self.made(at)
+            return True
+        except Refusal as refusal:
+            if refusal.json["code"] != "make":
+                raise
+            self.fail(at, "make", Trouble(refusal.json["reason"]))
+            return False
 
     # What is written
 
@@ -425,7 +391,7 @@ class Rows:
                 require_numbers(self.observations[row], self.form.observations)
 
     def pack_finals(self):
-        """Moves the final observations together, in the order of the rows; those of lost episodes are the other side's to fill."""
+        """Moves the final observations together, in the order of the rows."""
         rows = numpy.flatnonzero(self.terminated | self.truncated).tolist()
         for place, row in enumerate(rows):
             if place != row:

@@ -1,11 +1,11 @@
 /** Connects this thread to the thread that holds a module's instances (the owner, see protocol.ts). There is one connection per module. */
 import { BroadcastChannel, threadId } from 'node:worker_threads'
+import { Connection, type GiveUp, startLinked } from '../../../../envs/host/threads/connection.ts'
+import { ENDED, type Link, OPENING, STARTING, WORDS } from '../../../../envs/host/threads/link.ts'
 import { lentName } from '../../../../envs/source.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
 import { sharedWords } from '../../../../util/threads/shared.ts'
 import { LEARNER_HANG_MS } from '../../limits.ts'
-import { Connection, type GiveUp, startHost } from '../transport/connection.ts'
-import { ENDED, type Link, OPENING, STARTING, WORDS } from '../transport/protocol.ts'
 import type { Greeting, ModuleFacts } from './protocol.ts'
 
 /**
@@ -22,7 +22,7 @@ const owners = new Map<string, ModuleFacts & { readonly connection: Connection }
  */
 export function ownerOf(file: string): ModuleFacts & { readonly connection: Connection } {
   if (!owners.has(file)) {
-    const connection = new Connection(lentName(file) === null ? startHost('owner-worker', { file }) : toProgram(file), givingUp(file))
+    const connection = new Connection(lentName(file) === null ? startLinked('owner-worker', { file }) : toProgram(file), givingUp(file))
     connection.listenToEvents()
     owners.set(file, { ...(connection.result(OPENING, 'describe') as ModuleFacts), connection })
   }

@@ -5,14 +5,14 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { threadId } from 'node:worker_threads'
+import type { Connection } from '../../../../envs/host/threads/connection.ts'
+import { HOST } from '../../../../envs/host/threads/link.ts'
 import { isLeaving } from '../../../../envs/life/threads.ts'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
 import { AHEAD, INSTANCE_KEY, type InstanceFacts } from '../../../../envs/module/members.ts'
 import type { Exported } from '../../../../envs/module/module.ts'
 import type { Ahead, Opponent } from '../../../../envs/types.ts'
 import { portable } from '../attributes.ts'
-import type { Connection } from '../transport/connection.ts'
-import { HOST } from '../transport/protocol.ts'
 import { ownerOf } from './connect.ts'
 import type { ModuleFacts } from './protocol.ts'
 

@@ -1,5 +1,18 @@
 /** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
 
+import {
+  type Answer,
+  type Call,
+  ENDED,
+  failure,
+  HOST,
+  LIFE,
+  type Link,
+  OPENING,
+  RUNNING,
+  respond,
+  setLife,
+} from '../../../../envs/host/threads/link.ts'
 import { CHECK_SETTLING_MS, CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
 import { isInCheck, isLeaving } from '../../../../envs/life/threads.ts'
 import { factsOf, type InstanceFacts } from '../../../../envs/module/members.ts'
@@ -17,7 +30,6 @@ import { seededRandom } from '../../../../util/random.ts'
 import { systemClock } from '../../clock.ts'
 import { LEARNER_HANG_MS } from '../../limits.ts'
 import { followingAttributes } from '../attributes.ts'
-import { type Answer, type Call, ENDED, failure, HOST, LIFE, type Link, OPENING, RUNNING, respond, setLife } from '../transport/protocol.ts'
 import { plain } from './plain.ts'
 import type { ModuleFacts } from './protocol.ts'
 

@@ -1,7 +1,7 @@
 """The frame of rows.py, filled by a vector environment.
 
-A bad value costs the episode of its row. An exception costs the episodes of the whole vector, which is created again. A vector of a fixed size is
-copied as often as the rows need.
+A bad value is a fault of its row, which the batch begins again by itself. An exception is a fault of the whole vector. A vector of a fixed size
+is copied as often as the rows need.
 """
 
 from __future__ import annotations
@@ -15,17 +15,17 @@ from .. import rows as single
 from ..caller import note_attributes
 from ..infos import numbers_of
 from ..life.instances import instances
-from ..refusal import Refusal, reason_of
-from ..rows import BROKEN, LOST
+from ..refusal import Refusal, Trouble
+from ..sequences import TooManyRows
 from .batch import Batch, action_type
 from .description import vector_world
 from .task_rewards import VectorMeter
 
-ROW_CUT = "the episode of that row was cut"
-
 
 class Rows(single.Rows):
     """`at` is always the first row of a vector environment. Only those rows have an entry in `worlds`; the others have None."""
+
+    failing = "vector"
 
     def __init__(self, task: Any, request: Mapping[str, Any], header: int) -> None:
         self._size: int = task.vector_size or request["count"]
@@ -43,6 +43,10 @@ class Rows(single.Rows):
     def reset(self, flags: bytes, seeds: Sequence[int | None], options: Any) -> int:
         self.rewards[:] = self.flags[:] = 0
         for at, batch in self._batches.items():
+            if flags[at] == single.ANEW:
+                if not self.replace(at):
+                    return 0
+                batch = self._batches[at] = self._batch_of(at)
             chosen = numpy.frombuffer(flags, "u1", batch.used, at) != 0
             batch.driver.row_seeds = seeds[at : at + batch.used]
             if self.autoreset:
@@ -54,12 +58,19 @@ class Rows(single.Rows):
             if chosen.all() and not has_begun:
                 self.begin(at, seeds[at], options)
             elif chosen.any() and not has_begun:
-                # An exception ends this process, because the answer to a reset cannot say that the other rows lost their episodes.
-                self.take_turn(at, seeds[at])
-                self._with_attributes(at).restart(chosen)
+                self._restart(at, chosen, seeds[at])
             self._show(at)
         self.ended = False
         return 0
+
+    def _restart(self, at: int, chosen: Any, seed: int | None) -> None:
+        self.take_turn(at, seed)
+        try:
+            self._with_attributes(at).restart(chosen)
+        except TooManyRows:
+            raise
+        except Exception as error:  # noqa: BLE001
+            self.fail(at, "reset", error)
 
     def step(self, payload: bytes, ignored: bytes | None = None) -> int:
         """A vector steps all its rows, also those that are `ignored`."""
@@ -78,8 +89,9 @@ class Rows(single.Rows):
             except Refusal:
                 raise
             except Exception as error:  # noqa: BLE001
-                finals += self._lose_all(at, reason_of(error))
-                continue
+                self.flags[:] = 0
+                self.fail(at, "step", error)
+                return 0
             self.rewards[rows] = batch.rewards[: batch.used]
             if is_eventful:
                 finals += self._end_episodes(at, finals)
@@ -103,10 +115,10 @@ class Rows(single.Rows):
         self.terminated[rows], self.truncated[rows] = batch.terminated[: batch.used], batch.truncated[: batch.used]
         for row, reason in batch.lost.items():
             if row < batch.used:
-                self._lose(at + row, reason)
+                self.rewards[at + row], self.terminated[at + row], self.truncated[at + row] = 0, 0, 1
+                self.fail(at + row, "step", Trouble(reason), "row")
         for row, info in batch.final_infos.items():
             if row not in batch.lost:
-                self.faults[at + row].whole()
                 self._report(at + row, info)
         ended = numpy.flatnonzero(self.terminated[rows] | self.truncated[rows])
         self.over[at + ended] = 1
@@ -122,7 +134,7 @@ class Rows(single.Rows):
         self.observations[rows][idle], self.masks[rows][idle] = 0, 1
         for row, reason in batch.false_starts.items():
             if row < batch.used:
-                self.count_fault(at + row, reason, ROW_CUT)
+                self.fail(at + row, "reset", Trouble(reason), "row")
         batch.false_starts.clear()
 
     def reset_world(self, at: int, seed: int | None, options: Any) -> None:
@@ -133,38 +145,12 @@ class Rows(single.Rows):
         self.attributes.give(at, batch.driver, batch.driver.set_attr)
         return batch
 
-    def _lose(self, row: int, reason: str) -> None:
-        """Ends the episode of one row after a bad value, as `lose` does for a single environment."""
-        self.count_fault(row, reason, ROW_CUT)
-        self.rewards[row], self.terminated[row], self.truncated[row] = 0, 0, LOST
-        if self.autoreset:
-            self._report(row, BROKEN)
-
-    def _lose_all(self, at: int, reason: str) -> int:
-        """Returns how many episodes were cut. None is marked for a penalty, because an exception does not say which row's action caused it."""
-        used = self._batches[at].used
-        rows = slice(at, at + used)
-        self.rewards[rows] = 0
-        self.truncated[rows], self.over[rows] = LOST, self.present[rows]
-        self.replace(at, reason)
-        self.begin(at, self.faults[at].seed, None)
-        self._show(at)
-        return used
-
-    def replace(self, at: int, reason: str) -> None:
-        super().replace(at, reason)  # type: ignore[no-untyped-call]
-        self._batches[at] = self._batch_of(at)
-
     def _batch_of(self, at: int) -> Batch:
         driver = self.worlds[at].env
         return Batch(driver, self.form, min(self._size, self.count - at), self.limit, VectorMeter(driver))
 
     def picture(self, row: int) -> Any:
         return self._batches[row - row % self._size].driver.picture(row % self._size)
-
-    def count_fault(self, row: int, reason: str, outcome: str = "it was recreated and all its episodes were cut") -> None:
-        self.faults[row].add(self.steps, reason)
-        self.notices.append({"row": row, "reason": f"{reason}; {outcome}"})
 
     def _report(self, row: int, info: Mapping[str, float]) -> None:
         if info:
