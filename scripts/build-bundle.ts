@@ -55,7 +55,7 @@ const BY_URL = ['engines/wasm/kernels/helper', 'engines/webgpu/device-thread', '
 const AGENT = 'launch/host/agent'
 
 /** A CommonJS file that is loaded by its path, and only for TypeScript that Node cannot run. */
-export const TRANSLATOR = 'platform/node/modules/translator.cjs'
+export const TRANSLATOR = 'envs/loading/translator.cjs'
 
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'

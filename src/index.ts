@@ -19,9 +19,7 @@ import { seededRandom } from './util/random.ts'
 
 export type { PeerDaemon } from './daemon/contract.ts'
 export type { NetworkContext } from './engines/own-models.ts'
-export type { AsyncEnvironment, DeclaredSpace, OwnEnvironment } from './envs/module/declared.ts'
-export type { EnvironmentFactory } from './envs/registry.ts'
-export { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from './envs/registry.ts'
+export type { AsyncEnvironment, DeclaredSpace, OwnEnvironment } from './envs/contract/declared.ts'
 export type {
   ActionMasks,
   AgentSteps,
@@ -38,7 +36,10 @@ export type {
   TeamRows,
   VectorBuffers,
   VectorEnvironment,
-} from './envs/types.ts'
+} from './envs/contract/types.ts'
+export type { AgentSpaces } from './envs/loading/program/task.ts'
+export type { EnvironmentFactory } from './envs/registry.ts'
+export { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from './envs/registry.ts'
 export type { Algorithm, AlgorithmContext } from './learn/algorithms/algorithm.ts'
 export type { AlgorithmDefinition } from './learn/algorithms/definition.ts'
 export type { ValuesOf } from './learn/algorithms/rules.ts'
@@ -60,7 +61,6 @@ export type { PeerEvent, PeerState, PeerStatus } from './observe/events.ts'
 export type { RoundOptions } from './peer/gossip/rule.ts'
 export { registerStrategy } from './peer/gossip/snapshots/strategies/registry.ts'
 export type { RunningStrategy, Strategy, StrategyContext } from './peer/gossip/snapshots/strategies/strategy.ts'
-export type { AgentSpaces } from './platform/node/agents/task.ts'
 export { forAgent } from './policies/agent-policy.ts'
 export type { ActionOf, ActOptions, FormsChoice, ObservationOf, Policy, PolicyFacts, PolicyOf } from './policy.ts'
 export type { EvaluationRow, EvaluationTable } from './ports/evaluation-table.ts'

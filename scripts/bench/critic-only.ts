@@ -6,8 +6,8 @@
  */
 import { join } from 'node:path'
 import { withSurvey } from '../../src/daemon/surveyed.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/contract/seeds.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import { evaluatorFor } from '../../src/learn/evaluate/replica-evaluation.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { planRun } from '../../src/peer/joining/create.ts'

@@ -1,14 +1,14 @@
 /** What `envs --check` says about a run of this environment on several machines: the files that peers compare, and what could part them. */
 
-import { listFiles } from '../envs/files/listing.ts'
-import type { FileChoice } from '../envs/files/used.ts'
-import type { Options } from '../envs/options.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import type { FileChoice } from '../envs/contract/used-files.ts'
+import { listFiles } from '../envs/identity/files/listing.ts'
+import { sourceOf } from '../envs/identity/source.ts'
+import { listedFolders, tooLargeText } from '../envs/loading/listed-folders.ts'
+import { likelyVariables } from '../envs/loading/variables.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import type { Rehearsal } from '../envs/rehearsal/rehearsal.ts'
-import { coverageText, hashOrderText, uncomparedText } from '../envs/sample/texts.ts'
-import { sourceOf } from '../envs/source.ts'
-import { listedFolders, tooLargeText } from '../platform/node/modules/listed-folders.ts'
-import { likelyVariables } from '../platform/node/modules/variables.ts'
+import { coverageText, hashOrderText, uncomparedText } from '../envs/rehearsal/sample/texts.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 

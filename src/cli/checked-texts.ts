@@ -1,7 +1,7 @@
-/** Keeps private arguments (envs/privacy) out of what `envs --check` prints. */
-import { privateOptions } from '../envs/privacy/arguments.ts'
-import { isPlainPath, namedValues, withoutPrivateText } from '../envs/privacy/text.ts'
-import { gymnasiumId, namedSource } from '../envs/source.ts'
+/** Keeps private arguments (envs/identity/privacy) out of what `envs --check` prints. */
+import { privateOptions } from '../envs/identity/privacy/arguments.ts'
+import { isPlainPath, namedValues, withoutPrivateText } from '../envs/identity/privacy/text.ts'
+import { gymnasiumId, namedSource } from '../envs/identity/source.ts'
 import { ENVIRONMENT_PREFIX, earlyOptions } from '../settings/assignments.ts'
 import { customEnvironment, privateNames, withPlaceholders } from '../settings/machines/private-flags.ts'
 import type { Flags } from '../util/shell/command.ts'

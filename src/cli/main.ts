@@ -167,7 +167,7 @@ async function withoutTypedText(error: unknown, argv: readonly string[]): Promis
   const sets = argv.map((word) => word.replace(/^--set=/, '')).filter((word) => word.startsWith('env.'))
   if (sets.length === 0) return error
   const [{ withoutQuotedOptions }, { earlyOptions, parsable }] = await Promise.all([
-    import('../envs/privacy/text.ts'),
+    import('../envs/identity/privacy/text.ts'),
     import('../settings/assignments.ts'),
   ])
   return withoutQuotedOptions(error, earlyOptions(parsable(sets)))

@@ -4,7 +4,7 @@
  * the reasons returned here are inferred.
  */
 
-import { sourceOf } from '../envs/source.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import type { Manifest } from '../wire/manifest.ts'

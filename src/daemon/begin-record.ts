@@ -1,5 +1,5 @@
 /** Starts recording a daemon's run for `grapevine report`. */
-import { withSeals } from '../envs/privacy/arguments.ts'
+import { withSeals } from '../envs/identity/privacy/arguments.ts'
 import { shownSettings } from './private-values.ts'
 import type { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'

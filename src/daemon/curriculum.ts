@@ -4,7 +4,7 @@
  * return.
  */
 
-import { type Attributes, METHOD } from '../platform/node/modules/attributes.ts'
+import { type Attributes, METHOD } from '../envs/loading/attributes.ts'
 import { byCaller } from '../util/advice.ts'
 import { followAttributes } from './attributes.ts'
 

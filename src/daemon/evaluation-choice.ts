@@ -2,8 +2,8 @@
  * Decides whether a daemon evaluates its policy, and whether it may also play the baselines (random and constant actions) for comparison.
  */
 
-import { grant, refusal } from '../envs/grants.ts'
-import { sourceOf } from '../envs/source.ts'
+import { grant, refusal } from '../envs/host/grants.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { limitsOf } from '../learn/instance-limits.ts'
 import { ALLOWANCES } from '../peer/evaluating/limits.ts'
 import type { EvaluationChoice } from '../peer/options.ts'

@@ -1,11 +1,11 @@
 /** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
-import { OFFSETS } from '../envs/fit/offsets.ts'
-import { FIT_OPTIONS } from '../envs/fit/options.ts'
-import { PARTS_LEFT_OUT } from '../envs/fit/order.ts'
-import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
+import { FIT_OPTIONS } from '../envs/contract/options/fit.ts'
+import { OFFSETS } from '../envs/contract/options/offsets.ts'
+import { PARTS_LEFT_OUT } from '../envs/contract/options/order.ts'
 import { takesTurns } from '../envs/registry.ts'
+import { inOrderOf, probeSpaces } from '../envs/rehearsal/fit/spaces.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { inheritedCriticOnly } from '../learn/defaults/critic-only.ts'
 import { withPartsOf } from '../learn/defaults/inherited-inputs.ts'

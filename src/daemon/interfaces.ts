@@ -1,9 +1,9 @@
 /** How a running daemon is reached and observed: its control socket and metric files. */
 
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
-import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
 import { digitsOf } from '../store/numbered-files.ts'
+import { systemClock } from '../util/system-clock.ts'
 import { ledgerText } from '../wire/ledger/encoding.ts'
 import { agentCommands } from './control/agents.ts'
 import { invitation } from './control/inviting.ts'

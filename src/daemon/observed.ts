@@ -1,9 +1,9 @@
 /** Presents a peer to the dashboard: its status and its commands. Secrets are left out. */
 
 import { consensusLevels } from '../average/period.ts'
-import { refusal } from '../envs/grants.ts'
-import { withSeals } from '../envs/privacy/arguments.ts'
-import { sourceOf } from '../envs/source.ts'
+import { refusal } from '../envs/host/grants.ts'
+import { withSeals } from '../envs/identity/privacy/arguments.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { limitsOf } from '../learn/instance-limits.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
 import { exchangesOf } from '../peer/gossip/exchange-graph.ts'

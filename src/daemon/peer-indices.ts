@@ -1,9 +1,9 @@
 /** Says which block of `{index}` a daemon holds at each stage of its start (index-claim.ts), and remembers the block in the data folder. */
 
-import { declareSingle } from '../envs/life/single.ts'
-import { firstIndex } from '../envs/life/threads.ts'
-import type { Options } from '../envs/options.ts'
-import { optionsHere } from '../envs/python/tasks/arguments.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import { declareSingle } from '../envs/host/life/single.ts'
+import { firstIndex } from '../envs/host/life/threads.ts'
+import { optionsHere } from '../envs/identity/arguments/arguments.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type Assigned, earlyAssignments, typedOptions } from '../settings/assignments.ts'
 import { evalEnvSet } from '../settings/eval-env.ts'

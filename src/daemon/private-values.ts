@@ -1,13 +1,13 @@
-/** What is private on a peer (envs/privacy), and the forms of its manifest, settings and events that may leave the process. */
+/** What is private on a peer (envs/identity/privacy), and the forms of its manifest, settings and events that may leave the process. */
 
 import { join } from 'node:path'
-import type { Options } from '../envs/options.ts'
-import { privateOptions, type Stated } from '../envs/privacy/arguments.ts'
-import { namedValues, type PrivateValues, withoutPrivateText } from '../envs/privacy/text.ts'
-import { GRAPEVINE_OPTIONS } from '../envs/python/tasks/arguments.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import { GRAPEVINE_OPTIONS } from '../envs/identity/arguments/arguments.ts'
+import { privateOptions, type Stated } from '../envs/identity/privacy/arguments.ts'
+import { namedValues, type PrivateValues, withoutPrivateText } from '../envs/identity/privacy/text.ts'
+import { FORWARDED_VARIABLE } from '../envs/loading/variables.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { Run } from '../peer/run/run.ts'
-import { FORWARDED_VARIABLE } from '../platform/node/modules/variables.ts'
 import type { Log } from '../ports/log.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import { EVAL_ENV_PREFIX } from '../settings/eval-env.ts'

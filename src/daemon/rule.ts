@@ -1,10 +1,10 @@
 /** Checks the rule of `--baseline` before training, so that a night's run does not end without its comparison. */
-import { allocateActions, allocateBuffers } from '../envs/buffers.ts'
-import type { Options } from '../envs/options.ts'
-import type { Placed } from '../envs/rehearsal/instances.ts'
-import { usedFor } from '../envs/role.ts'
+import { allocateActions, allocateBuffers } from '../envs/contract/buffers.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import { usedFor } from '../envs/identity/role.ts'
+import { loadRule } from '../envs/loading/own-rule.ts'
+import type { Placed } from '../envs/placement.ts'
 import { evaluatedInstances } from '../learn/evaluate/instances.ts'
-import { loadRule } from '../platform/node/modules/own-rule.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 /** Lets the rule make one step, and returns it as `loadRule` does. Throws `rule` and `usage`. */

@@ -2,7 +2,7 @@
  * Saves the earlier policies that a report's animations play (store/snapshots.ts). A failed save gives no warning, because the next
  * checkpoint will warn of the same cause, such as a full disk.
  */
-import { sourceOf } from '../envs/source.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import type { Keeper } from '../peer/keeper.ts'
 import type { Peer } from '../peer/peer.ts'
 import type { PeerPorts } from '../peer/run/run.ts'

@@ -1,9 +1,9 @@
 /**
- * Reads a run's record as today's peers write it. Releases up to 0.9.0 kept private values (envs/privacy) in its manifest, settings and
+ * Reads a run's record as today's peers write it. Releases up to 0.9.0 kept private values (envs/identity/privacy) in its manifest, settings and
  * events, and those before 0.9.0 recorded no training time.
  */
-import { privateOptions, withSeals } from '../envs/privacy/arguments.ts'
-import { withoutPrivateText } from '../envs/privacy/text.ts'
+import { privateOptions, withSeals } from '../envs/identity/privacy/arguments.ts'
+import { withoutPrivateText } from '../envs/identity/privacy/text.ts'
 import { RunRecord } from '../observe/reports/run-record.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import { privateValues, withoutPrivateOptions } from './private-values.ts'

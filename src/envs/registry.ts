@@ -8,35 +8,37 @@
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { sortedJson } from '../util/sorted-json.ts'
-import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
-import { offsetsIn } from './fit/offsets.ts'
-import { PART_ORDER, PARTS_LEFT_OUT } from './fit/order.ts'
+import type { AnyEnvironment } from './contract/declared.ts'
+import { VECTOR_ROWS_MAX } from './contract/limits.ts'
+import { hasIndex, USE } from './contract/options/indexed.ts'
+import { ONE_AGENT, RESTS } from './contract/options/internal.ts'
+import { maxRowsIn, requireSequence } from './contract/options/max-rows.ts'
+import { offsetsIn } from './contract/options/offsets.ts'
+import { type Options, wrongOption } from './contract/options/options.ts'
+import { PART_ORDER, PARTS_LEFT_OUT } from './contract/options/order.ts'
+import { hasRanges } from './contract/options/ranges.ts'
+import { hasTrials, TRIAL_EPISODES, withoutTrials } from './contract/options/trials.ts'
+import type { Environment, VectorEnvironment } from './contract/types.ts'
 import { inlineChannels } from './host/inline.ts'
 import type { Channels, Server } from './host/protocol.ts'
+import type { HostedSpec } from './host/spec.ts'
 import { type Supervision, supervisedVector } from './host/supervisor.ts'
-import { hasIndex, USE } from './indexed.ts'
+import { pettingZooMeant } from './identity/pettingzoo-names.ts'
+import { RULE } from './identity/rule.ts'
+import { gymnasiumId, markCustom, sourceOf } from './identity/source.ts'
+import { allInstances, anotherOr, closingOnError, factoryOf, ownInstance, ownVector } from './javascript/instance.ts'
 import { InstanceServer, type Serving } from './javascript/server.ts'
+import { type Traits, traitsOf } from './javascript/traits.ts'
 import { VectorServer } from './javascript/vector-server.ts'
-import { VECTOR_ROWS_MAX } from './limits.ts'
-import { maxRowsIn, requireSequence } from './max-rows.ts'
-import type { AnyEnvironment } from './module/declared.ts'
-import { allInstances, anotherOr, closingOnError, factoryOf, ownInstance, ownVector } from './module/instance.ts'
-import { ONE_AGENT } from './module/turns.ts'
-import { type Options, wrongOption } from './options.ts'
-import { pettingZooMeant } from './pettingzoo-names.ts'
+import { Resting } from './javascript/wrappers/resting.ts'
+import { ruled } from './javascript/wrappers/ruled.ts'
+import { TimeLimited } from './javascript/wrappers/time-limit.ts'
+import { type Keeping, keepingOf, keepingVariant } from './javascript/wrappers/variant.ts'
+import { varied } from './javascript/wrappers/varying.ts'
 import { gymEnvironment } from './python/gym.ts'
-import { RULE } from './rules/option.ts'
-import { ruled } from './rules/ruled.ts'
-import { RESTS, Resting } from './singles/resting.ts'
-import { TimeLimited } from './singles/time-limit.ts'
-import { type Traits, traitsOf } from './singles/traits.ts'
-import { hasRanges, varied } from './singles/varying.ts'
-import { gymnasiumId, markCustom, sourceOf } from './source.ts'
-import { hasTrials, TRIAL_EPISODES, withoutTrials } from './trials/option.ts'
-import { inTrials } from './trials/trials.ts'
-import { type Keeping, keepingOf, keepingVariant } from './trials/variant.ts'
-import type { Environment, EnvironmentSpec, VectorEnvironment } from './types.ts'
+import { inTrials } from './wrappers/trials/trials.ts'
+import { withTeam } from './wrappers/with-team.ts'
 
 /** Creates one environment, without a time limit. */
 export type EnvironmentFactory = (options: Options) => Environment
@@ -47,9 +49,9 @@ type CustomFactory = (options: Options) => AnyEnvironment | PromiseLike<AnyEnvir
 type CustomClass = new (options: never) => AnyEnvironment
 
 /** What `registerEnv` accepts in place of a bare factory: a spec in which every field but `make` is optional. */
-export type EnvironmentEntry = Partial<Omit<EnvironmentSpec, 'id' | 'make'>> & { readonly make: CustomFactory }
+export type EnvironmentEntry = Partial<Omit<HostedSpec, 'id' | 'make'>> & { readonly make: CustomFactory }
 
-const entries = new Map<string, EnvironmentSpec>(BUILTIN.map((spec) => [spec.id, spec]))
+const entries = new Map<string, HostedSpec>(BUILTIN.map((spec) => [spec.id, spec]))
 
 /** The entries that were passed to `registerEnv`, by id, with their default options applied. */
 const registered = new Map<string, EnvironmentEntry>()
@@ -112,7 +114,7 @@ export function savedRegistry(): (id: string) => void {
 /**
  * The registry entry for `id`. For a `gym:` id, the entry depends on `options`. Throws `unknown_environment`, naming the most similar ids.
  */
-export function findEnvironment(id: string, options: Options = {}): EnvironmentSpec {
+export function findEnvironment(id: string, options: Options = {}): HostedSpec {
   const spec = entries.get(id)
   if (spec !== undefined) return spec
   if (typeof id !== 'string') {
@@ -136,7 +138,7 @@ export function environmentMeant(id: string, like: readonly string[]): string {
 }
 
 /** All entries, sorted by id. */
-export function listEnvironments(): EnvironmentSpec[] {
+export function listEnvironments(): HostedSpec[] {
   return [...entries.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
 }
 
@@ -164,7 +166,7 @@ export function makeEnv(id: string, options: Options = {}): Environment {
 
 /**
  * Finds out how a custom JavaScript environment (a module) can keep what its `reset` draws, such as a maze's layout, through the episodes
- * of a meta-RL trial (trials/variant.ts). Returns null without the option `trialEpisodes`, if any option is a range, or if `id` is not a
+ * of a meta-RL trial (javascript/wrappers/variant.ts). Returns null without the option `trialEpisodes`, if any option is a range, or if `id` is not a
  * module.
  */
 export function variantKeeping(id: string, options: Options): Keeping | null {
@@ -184,7 +186,7 @@ function keepsByReset(id: string, options: Options): boolean {
 }
 
 /** Whether the entry has a `makeVector` that can be used with these options. */
-function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
+function hasVectorForm(spec: HostedSpec, options: Options): boolean {
   // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered or left out,
   // and no offset can be subtracted before they are rounded.
   if (PART_ORDER in options || PARTS_LEFT_OUT in options || offsetsIn(options).length > 0) return false
@@ -281,24 +283,24 @@ export function goalsOf(id: string, options: Options): Traits['goals'] {
   return knownTraits(findEnvironment(id, options), options).goals
 }
 
-function knownTraits(spec: EnvironmentSpec, options: Options): Pick<EnvironmentSpec, 'players' | 'goals'> {
+function knownTraits(spec: HostedSpec, options: Options): Pick<HostedSpec, 'players' | 'goals'> {
   const { kind } = sourceOf(spec.id)
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
   return isKnown ? spec : probeTraits(spec, options, () => makeEnv(spec.id, withoutUse(options)))
 }
 
 /** Whether the option `name` takes only integers. Undefined if the entry does not declare the option. */
-function wholeOption({ options }: EnvironmentSpec, name: string): boolean | undefined {
+function wholeOption({ options }: HostedSpec, name: string): boolean | undefined {
   return options?.[name] === undefined ? undefined : options[name].whole === true
 }
 
 /** A cache of results from playing an environment, by entry and by options. */
-type ProbeCache<T> = WeakMap<EnvironmentSpec, Map<string, T>>
+type ProbeCache<T> = WeakMap<HostedSpec, Map<string, T>>
 const traits: ProbeCache<Traits> = new WeakMap()
 const keepings: ProbeCache<Keeping> = new WeakMap()
 
 /** Returns the result that the cache `found` holds for this entry and these options. Calls `look` to compute a missing result. */
-export function lookedOnce<T>(found: ProbeCache<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
+export function lookedOnce<T>(found: ProbeCache<T>, spec: HostedSpec, options: Options, look: () => T): T {
   const known = found.get(spec) ?? new Map<string, T>()
   found.set(spec, known)
   const key = sortedJson(withoutUse(options))
@@ -311,15 +313,15 @@ export function lookedOnce<T>(found: ProbeCache<T>, spec: EnvironmentSpec, optio
  * Whether `spec` with `options` has action masks, two players or goals. These traits are probed once per thread, with an instance from
  * `make`.
  */
-function probeTraits(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
+function probeTraits(spec: HostedSpec, options: Options, make: () => Environment): Traits {
   return lookedOnce(traits, spec, options, () => traitsOf(make))
 }
 
-function masked(spec: EnvironmentSpec, options: Options, make: () => Environment): boolean {
+function masked(spec: HostedSpec, options: Options, make: () => Environment): boolean {
   return spec.masked ?? probeTraits(spec, options, make).masked
 }
 
-function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | null; rest: Options } {
+function splitLimit(spec: HostedSpec, options: Options): { limit: number | null; rest: Options } {
   if (typeof options !== 'object' || options === null) {
     const message = `Options of ${spec.id} are an object, such as { maxEpisodeSteps: 100 }, not ${shown(options)}.`
     throw new GrapevineError('option', 'local', message, { id: spec.id })

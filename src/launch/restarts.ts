@@ -3,7 +3,7 @@
  * connection is always opened again, and counts as a restart only if a peer had to be started.
  */
 import type { HostEvent } from '../observe/events.ts'
-import { systemClock } from '../platform/node/clock.ts'
+import { systemClock } from '../util/system-clock.ts'
 import { type HostContext, LaunchedHost } from './launched-host.ts'
 import { RESTARTS } from './limits.ts'
 import { sameAgain } from './restart-advice.ts'

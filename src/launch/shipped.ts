@@ -4,12 +4,12 @@
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import type { LoadedEnvironment } from '../daemon/eval-env/load.ts'
-import { type Listing, listFiles } from '../envs/files/listing.ts'
-import type { FileChoice } from '../envs/files/used.ts'
-import { withFileArguments } from '../envs/python/tasks/arguments.ts'
+import type { FileChoice } from '../envs/contract/used-files.ts'
+import { withFileArguments } from '../envs/identity/arguments/arguments.ts'
+import { type Listing, listFiles } from '../envs/identity/files/listing.ts'
+import { namedSource, sourceOf } from '../envs/identity/source.ts'
+import { listedFolders } from '../envs/loading/listed-folders.ts'
 import { findEnvironment } from '../envs/registry.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
-import { listedFolders } from '../platform/node/modules/listed-folders.ts'
 import { slashed } from './tree.ts'
 
 export interface Shipped {

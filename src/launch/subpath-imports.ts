@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { modulesOf } from '../platform/node/modules/sources.ts'
+import { modulesOf } from '../envs/loading/sources.ts'
 
 const SUBPATH_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](#[^'"\n]+)['"]/g
 

@@ -3,7 +3,7 @@
  * environment of its processes. Of any other variable that the environment's source names, only a salted digest is compared.
  */
 import { createHmac, randomBytes } from 'node:crypto'
-import { namedVariables } from '../platform/node/modules/variables.ts'
+import { namedVariables } from '../envs/loading/variables.ts'
 import { flag } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'

@@ -4,9 +4,9 @@
  */
 
 import { hasRunFailed } from '../observe/whole-run.ts'
-import { systemClock } from '../platform/node/clock.ts'
 import { type HostPeer, hasEnded } from '../ports/hosts.ts'
 import { listed } from '../util/listed.ts'
+import { systemClock } from '../util/system-clock.ts'
 import { LOGIN_PERIOD_MS } from './asking/limits.ts'
 import type { RunHosts } from './asking/run-hosts.ts'
 import type { HostsWatch } from './asking/watch.ts'

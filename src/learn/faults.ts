@@ -2,7 +2,7 @@
  * Counts the environments that a learner had to recreate and the outliers ("absurd" values) that environments returned. It also keeps the
  * last message about each, and the first hint of each kind for the user.
  */
-import type { Warn } from '../envs/types.ts'
+import type { Warn } from '../envs/contract/types.ts'
 import type { Progress } from '../ports/learner.ts'
 import { NO_FAULTS } from './collect/actors.ts'
 

@@ -6,7 +6,7 @@
 import { ENGINES } from '../engines/capabilities.ts'
 import { outputSize } from '../engines/layout/layers.ts'
 import { layout, type NetworkLayout } from '../engines/layout/layout.ts'
-import { MAX_ROWS } from '../envs/max-rows.ts'
+import { MAX_ROWS } from '../envs/contract/options/max-rows.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner-settings.ts'
 import { assignedName, assignment, flag } from '../util/advice.ts'
 import { byteSize } from '../util/byte-size.ts'

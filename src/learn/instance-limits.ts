@@ -1,6 +1,6 @@
-/** Reads from a run's settings what envs/grants.ts needs to decide about further instances. */
-import type { Limits } from '../envs/grants.ts'
-import type { Single } from '../envs/life/single.ts'
+/** Reads from a run's settings what envs/host/grants.ts needs to decide about further instances. */
+import type { Limits } from '../envs/host/grants.ts'
+import type { Single } from '../envs/host/life/single.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { COMMON } from './algorithms/rules.ts'

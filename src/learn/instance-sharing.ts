@@ -1,6 +1,6 @@
 /** What a run or a policy knows about whether its environment's instances may share a process or a thread. */
-import { GYMNASIUM_VERSION } from '../envs/python/tasks/names.ts'
-import { sourceOf } from '../envs/source.ts'
+import { GYMNASIUM_VERSION } from '../envs/identity/python-names.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import type { Sharing, StatedEnvironment } from '../ports/files.ts'
 import { ALGORITHMS } from './algorithms/registry.ts'
 import { hasPreset } from './presets.ts'

@@ -6,7 +6,7 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
-import { infoStatistics } from '../envs/infos/metrics.ts'
+import { infoStatistics } from '../envs/contract/infos/metrics.ts'
 import { noMoments, type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { Division, LearnerDescription, OthersSteps, Progress, Transitions } from '../ports/learner.ts'

@@ -1,9 +1,9 @@
 /** Looks up presets: tuned settings per algorithm and environment, stored in data files with the result that each reached. */
 
-import { describedVector } from '../envs/fit/described.ts'
+import type { Space, VectorEnvironment } from '../envs/contract/types.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { isGame } from '../envs/python/tasks/atari.ts'
-import { sourceOf } from '../envs/source.ts'
-import type { Space, VectorEnvironment } from '../envs/types.ts'
+import { describedVector } from '../envs/rehearsal/fit/described.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../ports/model.ts'

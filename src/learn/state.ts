@@ -5,8 +5,8 @@
  */
 
 import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
-import { packArrays } from '../envs/memory.ts'
-import { drawSeed } from '../envs/seeds.ts'
+import { packArrays } from '../envs/contract/memory.ts'
+import { drawSeed } from '../envs/contract/seeds.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerDescription } from '../ports/learner.ts'

@@ -3,13 +3,13 @@
  * the learner sees as one long episode. Such a run gets a recurrent layer, and rollouts that are long enough to hold whole trials.
  */
 
-import { describedVector } from '../envs/fit/described.ts'
-import { mayProbe } from '../envs/grants.ts'
-import { sampleVector } from '../envs/module/sample.ts'
-import type { Options } from '../envs/options.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX, withoutTrials } from '../envs/contract/options/trials.ts'
+import type { VectorBuffers } from '../envs/contract/types.ts'
+import { mayProbe } from '../envs/host/grants.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
-import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX, withoutTrials } from '../envs/trials/option.ts'
-import type { VectorBuffers } from '../envs/types.ts'
+import { describedVector } from '../envs/rehearsal/fit/described.ts'
+import { sampleVector } from '../envs/rehearsal/random-play.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Preset } from './algorithms/definition.ts'
 import { MAX_ROLLOUT_BYTES } from './limits.ts'

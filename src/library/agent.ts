@@ -2,9 +2,10 @@
  * An agent lets a Node program that runs its own environment loop get actions from the learner and report rewards. An agent's calls block
  * only if the learner has fallen far behind.
  */
+
+import type { Episodes } from '../envs/loading/program/episodes.ts'
+import type { AgentTask } from '../envs/loading/program/task.ts'
 import { type Ending, ExternalAgent } from '../platform/node/agents/agent.ts'
-import type { Episodes } from '../platform/node/agents/episodes.ts'
-import type { AgentTask } from '../platform/node/agents/task.ts'
 import { usageError } from '../util/errors.ts'
 
 export interface Agent<Action> {

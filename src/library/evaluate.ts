@@ -1,7 +1,7 @@
 /** `evaluate`: several policies and rules on the same episodes. */
 
 import { fileURLToPath } from 'node:url'
-import { isRule, ruleName } from '../envs/rules/option.ts'
+import { isRule, ruleName } from '../envs/identity/rule.ts'
 import { fileOfPolicy } from '../policies/forms/own-policy.ts'
 import type { EvaluationTable } from '../ports/evaluation-table.ts'
 import { brokenRuleOf } from '../saved/broken-rule.ts'

@@ -1,8 +1,8 @@
 /** Finds the file that gives the same environment as a class or function of the program (util/class-and-file.ts). */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
-import { fileDigest } from '../envs/files/digest.ts'
-import { DIGEST_DIGITS } from '../envs/files/limits.ts'
+import { fileDigest } from '../envs/identity/files/digest.ts'
+import { DIGEST_DIGITS } from '../envs/identity/files/limits.ts'
 import type { Origin } from '../ports/files.ts'
 import { definingFile } from './written-source.ts'
 
@@ -15,7 +15,7 @@ export function originOf(env: unknown, held: readonly string[]): Origin | undefi
 }
 
 /**
- * Whether a module with this text would be played through its export `name` (envs/module/module.ts). The module is read and not imported,
+ * Whether a module with this text would be played through its export `name` (envs/loading/register.ts). The module is read and not imported,
  * because it may be the program itself, which is waiting for `train`.
  */
 function isMainExport(name: string, text: string): boolean {

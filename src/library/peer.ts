@@ -5,10 +5,10 @@
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
-import type { DeclaredSpace } from '../envs/module/declared.ts'
+import type { DeclaredSpace } from '../envs/contract/declared.ts'
+import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../envs/loading/program/task.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { terminalSafeLines } from '../observe/format.ts'
-import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
 import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
 import { kernelPass } from '../platform/node/kernel-pass.ts'
 import { systemLog } from '../platform/node/log.ts'

@@ -1,10 +1,10 @@
 /** The side of `evaluate` that runs in the library's worker thread. */
 
-import { namedSource } from '../envs/source.ts'
+import { namedSource } from '../envs/identity/source.ts'
+import { awaitingIfNeeded, loadPlayedModule } from '../envs/loading/own-module.ts'
+import { loadRule } from '../envs/loading/own-rule.ts'
 import type { BrokenRule } from '../learn/evaluate/broken.ts'
 import { withText } from '../observe/evaluation-text.ts'
-import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
-import { loadRule } from '../platform/node/modules/own-rule.ts'
 import type { EvaluationTable } from '../ports/evaluation-table.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { type Entrant, evaluatePlayers, type Situation } from '../saved/evaluate-players.ts'

@@ -4,12 +4,12 @@
  */
 
 import { writeSettings } from '../daemon/results/search-result.ts'
-import { infoMetrics } from '../envs/infos/metrics.ts'
-import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
+import { EVAL_ID_SUFFIX, namedSource } from '../envs/identity/source.ts'
+import { awaitingIfNeeded, loadPlayedModule } from '../envs/loading/own-module.ts'
 import { playedEpisodes } from '../learn/evaluate/evaluation.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'
-import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
-import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
+import { registerSavedNetwork } from '../platform/node/own-network.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'

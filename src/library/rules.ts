@@ -1,7 +1,7 @@
 /** The forms in which the library takes a rule, the user's own controller. */
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { boundController } from '../platform/node/modules/rules/bound.ts'
+import { boundController } from '../envs/loading/rules/bound.ts'
 import type { Named } from './environments.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: a rule's observation has the type of its own environment

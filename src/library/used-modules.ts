@@ -1,8 +1,8 @@
 /** The user's files on which a class or function of the program depends. They count in its version, as those of a module do. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, relative } from 'node:path'
-import { fileDigest } from '../envs/files/digest.ts'
-import { importedFile, isGrapevines, isUsed, modulesOf } from '../platform/node/modules/sources.ts'
+import { fileDigest } from '../envs/identity/files/digest.ts'
+import { importedFile, isGrapevines, isUsed, modulesOf } from '../envs/loading/sources.ts'
 import { definingFile } from './written-source.ts'
 
 /** Matches an import of values. The groups are its names and its specifier. */

@@ -9,7 +9,7 @@ import nodeModule, { type SourceMapping } from 'node:module'
 import { isAbsolute } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
-import { quietly } from '../platform/node/modules/sources.ts'
+import { quietly } from '../envs/loading/sources.ts'
 
 /** Matches the keywords before a declaration, such as `export`, which `toString` does not include. */
 const MODIFIERS = /^(?:\s|(?:export|default|static)\s)*/

@@ -10,7 +10,7 @@
  * environment plays a fixed sequence of episodes, and a policy `needsSampling` if only its sampled actions beat the baselines.
  */
 
-import { infoMetrics } from '../envs/infos/metrics.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
 import { seedingWarnings } from '../learn/evaluate/warnings.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'

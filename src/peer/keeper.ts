@@ -6,7 +6,7 @@
  * A checkpoint's `facts` are its metadata, in which `version` is the update count. `sealTensors` encodes a file with a checksum.
  */
 
-import { hasTrials } from '../envs/trials/option.ts'
+import { hasTrials } from '../envs/contract/options/trials.ts'
 import { savedReturnMean, savedReturns } from '../learn/collect/episodes.ts'
 import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
 import { meanAndError } from '../learn/search/rule.ts'

@@ -3,7 +3,7 @@
  *
  * A peer's `incarnation` rises at each restart.
  */
-import { ruleName } from '../envs/rules/option.ts'
+import { ruleName } from '../envs/identity/rule.ts'
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'

@@ -7,7 +7,7 @@
 
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
-import { infoMetrics } from '../envs/infos/metrics.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { Snapshot } from '../ports/replica.ts'
 import { within } from '../util/deadline.ts'

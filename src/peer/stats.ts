@@ -1,5 +1,5 @@
 /** Emits the `stats` event, with this peer's training progress, every STATS_PERIOD_MS. */
-import { infoMetrics } from '../envs/infos/metrics.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
 import type { GainMeter } from './gain.ts'
 import { STATS_PERIOD_MS } from './limits.ts'

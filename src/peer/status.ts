@@ -7,7 +7,7 @@
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import { aloneForecastText, averagingText, cooperationText, forecastText, oneMoreText } from '../cooperation/texts.ts'
-import { infoMetrics } from '../envs/infos/metrics.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
 import { DEFAULT_OPPONENT } from '../learn/evaluate/opponents.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { runFields } from '../observe/whole-run.ts'

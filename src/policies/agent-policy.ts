@@ -3,8 +3,8 @@
  * which every web page with a policy downloads.
  */
 
-import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
-import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
+import { allowedFlags, maskLayout } from '../envs/javascript/adapting/masks.ts'
+import { ownAction, paddedMask, paddedObservation } from '../envs/javascript/adapting/roles.ts'
 import type { DeclaredSpaces, Role } from '../ports/policy.ts'
 import { usageError } from '../util/errors.ts'
 import { flatSizes, inOwnForms } from './forms/own-policy.ts'

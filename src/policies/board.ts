@@ -5,9 +5,9 @@
 
 import { layout } from '../engines/layout/layout.ts'
 import { CELLS, COLUMNS, connects, EMPTY, landingCell } from '../envs/builtin/connect-four/board.ts'
+import type { ResetResult } from '../envs/contract/types.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { makeEnv } from '../envs/registry.ts'
-import { sourceOf } from '../envs/source.ts'
-import type { ResetResult } from '../envs/types.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { BoardGame } from '../ports/play.ts'
 import type { Replica } from '../ports/replica.ts'

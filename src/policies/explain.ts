@@ -6,11 +6,11 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
+import { presentRows, strideOf } from '../envs/contract/columns.ts'
+import { axesOf, type Span, spansOf } from '../envs/contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../envs/contract/types.ts'
 import { findEnvironment } from '../envs/registry.ts'
-import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
-import { presentRows, strideOf } from '../envs/wrappers/columns.ts'
 import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
-import { axesOf, type Span, spansOf } from '../envs/wrappers/spans.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../learn/evaluate/evaluate.ts'
 import { evaluatedInstances } from '../learn/evaluate/instances.ts'

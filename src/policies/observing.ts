@@ -1,11 +1,11 @@
 /** Preprocesses one observation at a time for a trained policy's network, exactly as the wrappers did in training. */
 
-import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
+import { presentRows } from '../envs/contract/columns.ts'
 import { actionRowSize, writeActionRow } from '../envs/wrappers/action-row.ts'
-import { presentRows } from '../envs/wrappers/columns.ts'
 import { scaleImage } from '../envs/wrappers/image-scale.ts'
 import { interleave } from '../envs/wrappers/planes.ts'
 import { pushFrame, stackedWidth } from '../envs/wrappers/stacking.ts'
+import { OUTCOME_SIZE } from '../envs/wrappers/trials/feedback.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { product, requireLength } from '../util/shapes.ts'
 

@@ -6,10 +6,10 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
-import type { Picture } from '../envs/picture.ts'
-import { drawSeed } from '../envs/seeds.ts'
-import { sizeOf } from '../envs/spaces.ts'
-import type { BoxSpace } from '../envs/types.ts'
+import type { Picture } from '../envs/contract/picture.ts'
+import { drawSeed } from '../envs/contract/seeds.ts'
+import { sizeOf } from '../envs/contract/spaces.ts'
+import type { BoxSpace } from '../envs/contract/types.ts'
 import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
 import type { PlayedVector } from '../learn/evaluate/match.ts'
 import { softmax } from '../learn/maths/softmax.ts'

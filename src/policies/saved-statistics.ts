@@ -10,7 +10,7 @@ import type { Normaliser } from '../ports/replica.ts'
 
 /**
  * The mean and variance of the samples that a normalising wrapper has seen. For a table, a sample consists of the number of rows and each
- * column's sum and sum of squares (envs/wrappers/columns.ts).
+ * column's sum and sum of squares (envs/contract/columns.ts).
  */
 interface Statistics {
   readonly mean: readonly number[]

@@ -3,9 +3,9 @@
  * rescales actions, as the wrappers did in training.
  */
 
-import { subtractOffsets } from '../envs/fit/offsets.ts'
-import { HOLE } from '../envs/limits.ts'
-import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
+import { HOLE } from '../envs/contract/limits.ts'
+import { subtractOffsets } from '../envs/contract/options/offsets.ts'
+import { OUTCOME_SIZE, writeAction } from '../envs/wrappers/trials/feedback.ts'
 import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'

@@ -37,7 +37,7 @@ export interface StatedSpaces {
 }
 
 /**
- * What is subtracted from some inputs of an observation before they are rounded to float32 (envs/fit/offsets.ts). Inputs are numbered like
+ * What is subtracted from some inputs of an observation before they are rounded to float32 (envs/contract/options/offsets.ts). Inputs are numbered like
  * the values of a flat observation, in which each Sequence counts as one row without its flag.
  */
 export type Offsets = readonly (readonly [input: number, offset: number])[]
@@ -57,7 +57,7 @@ export interface StatedEnvironment {
   readonly options: Readonly<Record<string, unknown>>
   /** Set for a turn-based two-player game. */
   readonly players?: 2 | undefined
-  /** Set for a pickled Python environment whose digest covers its data. envs/files/upgrade-versions.ts explains the two values. */
+  /** Set for a pickled Python environment whose digest covers its data. envs/identity/files/upgrade-versions.ts explains the two values. */
   readonly coversData?: 'same' | 'more' | undefined
   /** For a game: the opponent against which returns are measured. If absent, the opponent plays randomly. */
   readonly opponent?: string | undefined

@@ -6,7 +6,7 @@ export interface StoredSpace {
   readonly parts?: readonly StoredPart[]
 }
 
-/** The fields of an `ObservationPart` (envs/types.ts) that decide how it is stored. */
+/** The fields of an `ObservationPart` (envs/contract/types.ts) that decide how it is stored. */
 export interface StoredPart {
   readonly kind: 'vector' | 'picture'
   readonly shape: readonly number[]

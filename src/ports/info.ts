@@ -1,6 +1,6 @@
 /** Metrics from `info`: the numbers and booleans in the last `info` of an episode, their sums over its steps, and means over episodes. */
 
-/** One episode's values by name. Booleans become 0 and 1. The name of a sum has a prefix (envs/infos/read.ts). */
+/** One episode's values by name. Booleans become 0 and 1. The name of a sum has a prefix (envs/contract/infos/read.ts). */
 export type EpisodeInfo = Readonly<Record<string, number>>
 
 /** Means over a set of episodes. Each mean covers only the episodes that reported the value, and is absent if none did. */

@@ -45,7 +45,7 @@ export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
 export interface LearnerSettings {
   /** Set for an evaluator whose `environment` is that of `--eval-env`. */
   readonly inEvalEnv?: true
-  /** In an evaluator's settings: the user's rule, which plays as the baseline `rule` (envs/rules/option.ts). */
+  /** In an evaluator's settings: the user's rule, which plays as the baseline `rule` (envs/identity/rule.ts). */
   readonly rule?: string
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]

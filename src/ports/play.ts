@@ -9,7 +9,7 @@ export interface Importance {
 
 /** One step of an episode that a policy plays for a viewer. It is plain JSON. */
 export interface PlayFrame {
-  /** A drawing of the environment (see `envs/picture.ts`), or null if it cannot be drawn. */
+  /** A drawing of the environment (see `envs/contract/picture.ts`), or null if it cannot be drawn. */
   readonly picture: unknown
   /**
    * The chosen action: a discrete index, or the values of a continuous action. A composite action lists its discrete indices, then its

@@ -252,7 +252,7 @@ export interface PolicyFacts {
   readonly channelsFirst?: readonly { readonly from: number; readonly size: number; readonly channels: number }[]
   /**
    * For meta-learning, the number of episodes in a trial, over which the policy keeps its recurrent state. The last action, its reward and
-   * an end-of-episode flag (envs/trials/feedback.ts) are then appended to each observation before `observe` is applied. Absent if there are
+   * an end-of-episode flag (envs/wrappers/trials/feedback.ts) are then appended to each observation before `observe` is applied. Absent if there are
    * no trials.
    */
   readonly trialEpisodes?: number

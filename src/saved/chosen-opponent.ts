@@ -3,8 +3,8 @@
  * the given value.
  */
 import { stat } from 'node:fs/promises'
-import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
-import { trainedEnvironment } from '../envs/fit/spaces.ts'
+import { clausesOf, differencesOf } from '../envs/rehearsal/fit/fit.ts'
+import { trainedEnvironment } from '../envs/rehearsal/fit/spaces.ts'
 import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { networkFault } from '../learn/networks/fit.ts'
 import { policyOf } from '../policies/trained-policy.ts'

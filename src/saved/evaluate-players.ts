@@ -3,10 +3,10 @@
  * can be refused without playing is refused first.
  */
 
-import { withoutFitOptions } from '../envs/fit/options.ts'
-import { infoMetrics } from '../envs/infos/metrics.ts'
-import { withoutMaxRows } from '../envs/max-rows.ts'
-import type { Options } from '../envs/options.ts'
+import { infoMetrics } from '../envs/contract/infos/metrics.ts'
+import { withoutFitOptions } from '../envs/contract/options/fit.ts'
+import { withoutMaxRows } from '../envs/contract/options/max-rows.ts'
+import type { Options } from '../envs/contract/options/options.ts'
 import type { BrokenRule } from '../learn/evaluate/broken.ts'
 import { playedEpisodes } from '../learn/evaluate/evaluation.ts'
 import { certainGain } from '../learn/evaluate/gain.ts'

@@ -2,12 +2,12 @@
  * The arguments of training with which a saved policy is played in its own environment, when the user names that environment again. An
  * export may come from anyone, so its texts that could name a path or a class are asked for, like the private ones that it lacks.
  */
-import { isIndex } from '../envs/indexed.ts'
-import type { Options } from '../envs/options.ts'
-import type { LocalOrigin } from '../envs/origin.ts'
-import { isDigest, isSeal, LOCAL_OPTIONS } from '../envs/privacy/arguments.ts'
-import { GRAPEVINE_OPTIONS, needsTyping } from '../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../envs/source.ts'
+import { isIndex } from '../envs/contract/options/indexed.ts'
+import type { Options } from '../envs/contract/options/options.ts'
+import { GRAPEVINE_OPTIONS, needsTyping } from '../envs/identity/arguments/arguments.ts'
+import { isDigest, isSeal, LOCAL_OPTIONS } from '../envs/identity/privacy/arguments.ts'
+import { sourceOf } from '../envs/identity/source.ts'
+import type { LocalOrigin } from '../envs/loading/origin.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import { flagsText } from '../util/advice.ts'
 import { withHeldNumbers } from '../util/class-and-file.ts'

@@ -4,9 +4,9 @@
  */
 
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
-import { namedSource } from '../envs/source.ts'
+import { namedSource } from '../envs/identity/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
-import { readNetworkModule } from '../platform/node/modules/own-network.ts'
+import { readNetworkModule } from '../platform/node/own-network.ts'
 import { bringBack } from '../platform/node/rescue.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'

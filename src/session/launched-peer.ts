@@ -3,10 +3,11 @@
  * and tracebacks. It also saves the peer's outcome (stop reason, summary and exceptions) in the peer's data folder, where the launching
  * machine can fetch it.
  */
+
+import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, readOutcome, tracebackFor, writeOutcome } from '../envs/host/notes.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { terminalSafeLines } from '../observe/format.ts'
 import { eventLine, plainLine } from '../observe/terminal/terminal.ts'
-import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, readOutcome, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Raised } from '../ports/hosts.ts'
 import type { RunSummary } from '../ports/summary.ts'

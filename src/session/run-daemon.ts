@@ -6,8 +6,8 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
-import { CHECK_SETTLING_MS } from '../envs/life/limits.ts'
-import { hasRunningCheck } from '../envs/life/threads.ts'
+import { CHECK_SETTLING_MS } from '../envs/host/life/limits.ts'
+import { hasRunningCheck } from '../envs/host/life/threads.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'

@@ -4,8 +4,8 @@
  * the booleans of PyYAML, which reads those files for rl-zoo3: `no` is false there.
  */
 import { type Document, type Scalar, visit } from 'yaml'
-import { floatOf, isMap, keyNamed, nameOfKey, withoutKinds } from '../envs/python/tasks/kinds.ts'
-import { assignedText, booleanWord, isScalarText, isZeroPadded, literalOf } from '../envs/python/tasks/literals.ts'
+import { floatOf, isMap, keyNamed, nameOfKey, withoutKinds } from '../envs/identity/arguments/kinds.ts'
+import { assignedText, booleanWord, isScalarText, isZeroPadded, literalOf } from '../envs/identity/arguments/literals.ts'
 import { SETTING_NAMES } from '../settings/flags.ts'
 import { isRoundedInteger } from '../settings/readers.ts'
 import { hasZooNames } from '../settings/sb3/zoo-file.ts'

@@ -3,7 +3,7 @@
  * hindsight replay, and the step budget selects its preset. This file derives those alternative runs.
  */
 
-import { OFFSETS } from '../envs/fit/offsets.ts'
+import { OFFSETS } from '../envs/contract/options/offsets.ts'
 import { ALGORITHM_OF_HEAD, algorithmNamed, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'

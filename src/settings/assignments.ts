@@ -1,10 +1,10 @@
 /** Reads the values of `--set`. A reader that finds an invalid value adds a fault, and returns undefined or the default. */
 
-import { readArguments } from '../envs/python/tasks/arguments.ts'
-import { withoutKinds } from '../envs/python/tasks/kinds.ts'
-import { type Range, readRange } from '../envs/singles/varying.ts'
-import { namedSource } from '../envs/source.ts'
-import { withoutTrials } from '../envs/trials/option.ts'
+import { type Range, readRange } from '../envs/contract/options/ranges.ts'
+import { withoutTrials } from '../envs/contract/options/trials.ts'
+import { readArguments } from '../envs/identity/arguments/arguments.ts'
+import { withoutKinds } from '../envs/identity/arguments/kinds.ts'
+import { namedSource } from '../envs/identity/source.ts'
 import { COMMON } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'

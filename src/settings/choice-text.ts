@@ -1,6 +1,6 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
-import { describedVector } from '../envs/fit/described.ts'
+import { describedVector } from '../envs/rehearsal/fit/described.ts'
 import { criticOnlyParts } from '../envs/wrappers/critic-only.ts'
 import { wrapFor } from '../envs/wrappers/upgrade-images.ts'
 import { actionsIn } from '../learn/defaults/history.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
-import { sourceOf } from '../envs/source.ts'
+import { sourceOf } from '../envs/identity/source.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'

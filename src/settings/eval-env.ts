@@ -2,7 +2,7 @@
  * The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and are never part of the
  * manifest (the settings that all peers share).
  */
-import { gymnasiumId, namedSource } from '../envs/source.ts'
+import { gymnasiumId, namedSource } from '../envs/identity/source.ts'
 import { assignment, flag } from '../util/advice.ts'
 import type { Flags } from '../util/shell/command.ts'
 import type { Assigned } from './assignments.ts'

@@ -3,9 +3,10 @@
  * `hindsight` is false. If a goal-conditioned environment cannot use HER, that is an error if the user asked for HER. Otherwise it is only
  * a warning, because the run can still learn without HER.
  */
-import { describedVector } from '../envs/fit/described.ts'
+
+import { hasTrials } from '../envs/contract/options/trials.ts'
 import { goalsOf } from '../envs/registry.ts'
-import { hasTrials } from '../envs/trials/option.ts'
+import { describedVector } from '../envs/rehearsal/fit/described.ts'
 import { algorithmsWith } from '../learn/algorithms/registry.ts'
 import { stacksGoals } from '../learn/defaults/history.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'

@@ -1,6 +1,7 @@
 /** Says in one line how a run reads each part of its observation. */
-import type { BoxSpace, ObservationPart } from '../envs/types.ts'
-import { spansOf } from '../envs/wrappers/spans.ts'
+
+import { spansOf } from '../envs/contract/spans.ts'
+import type { BoxSpace, ObservationPart } from '../envs/contract/types.ts'
 import type { WrapperUse } from '../envs/wrappers/wrap.ts'
 import { isTable } from '../learn/networks/tables.ts'
 

@@ -5,10 +5,10 @@
  * effect.
  */
 
-import { withoutKinds } from '../envs/python/tasks/kinds.ts'
-import { assignedText, inSettingsFile, literalOf } from '../envs/python/tasks/literals.ts'
-import { isRange, readRange } from '../envs/singles/varying.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
+import { isRange, readRange } from '../envs/contract/options/ranges.ts'
+import { withoutKinds } from '../envs/identity/arguments/kinds.ts'
+import { assignedText, inSettingsFile, literalOf } from '../envs/identity/arguments/literals.ts'
+import { namedSource, sourceOf } from '../envs/identity/source.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'

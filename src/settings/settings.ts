@@ -7,7 +7,7 @@
  */
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
+import { namedSource, sourceOf } from '../envs/identity/source.ts'
 import type { BackendName, EngineName, OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'

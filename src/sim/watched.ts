@@ -4,7 +4,7 @@
  */
 
 import { consensusLevels } from '../average/period.ts'
-import { withSeals } from '../envs/privacy/arguments.ts'
+import { withSeals } from '../envs/identity/privacy/arguments.ts'
 import type { Link, Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { learnerSettings } from '../peer/run/run.ts'

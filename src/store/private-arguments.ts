@@ -1,5 +1,5 @@
 /**
- * Keeps the private arguments of a run's environment (envs/privacy) in `secrets/RUN-ID.arguments.json`, which only the owner may read. The
+ * Keeps the private arguments of a run's environment (envs/identity/privacy) in `secrets/RUN-ID.arguments.json`, which only the owner may read. The
  * run's manifest has only their seals. The file is a settings file, so a printed command can name it in place of the values.
  */
 import * as z from 'zod/mini'

@@ -1,5 +1,5 @@
 /**
- * Stores the sample of a run's environment (envs/sample) in `samples/RUN.json`. Only the owner may read the file, because observations can
+ * Stores the sample of a run's environment (envs/rehearsal/sample) in `samples/RUN.json`. Only the owner may read the file, because observations can
  * show the user's data.
  */
 import type { Storage } from '../ports/storage.ts'

@@ -1,5 +1,5 @@
 /**
- * What a peer found when it played the run's sample (envs/sample), as JSON on a gossip topic and to trusted neighbours. A report has only codes and numbers: its
+ * What a peer found when it played the run's sample (envs/rehearsal/sample), as JSON on a gossip topic and to trusted neighbours. A report has only codes and numbers: its
  * receiver takes the field's name and the expected value from its own copy of the sample.
  */
 import * as z from 'zod/mini'
@@ -21,7 +21,7 @@ const schema = z.object({
   difference: z.optional(
     z.object({ episode: index, step: index, field: index, element: z.nullable(index), actual: z.optional(z.number()) }),
   ),
-  /** For a guest, which has no single values to compare: the place in SUMS (envs/sample/sums.ts) of the sum that differs. */
+  /** For a guest, which has no single values to compare: the place in SUMS (envs/rehearsal/sample/sums.ts) of the sum that differs. */
   sum: z.optional(index),
   /** The number of entries that differ among the files of listed folders. */
   files: index,

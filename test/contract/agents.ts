@@ -1,11 +1,11 @@
 /** What every environment whose agents enter and leave must do, by hand. `open` names the environment of test/support/shifts.ts with these options. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { checkEnvironment } from '../../src/envs/module/check.ts'
-import { sampleVector } from '../../src/envs/module/sample.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
-import type { VectorEnvironment } from '../../src/envs/types.ts'
+import { checkEnvironment } from '../../src/envs/rehearsal/check/check.ts'
+import { sampleVector } from '../../src/envs/rehearsal/random-play.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

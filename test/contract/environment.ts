@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateActions, allocateBuffers } from '../../src/envs/buffers.ts'
-import { checkEnvironment } from '../../src/envs/module/check.ts'
+import { allocateActions, allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { sampleAction, sizeOf, whyOutside } from '../../src/envs/contract/spaces.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
-import { sampleAction, sizeOf, whyOutside } from '../../src/envs/spaces.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
+import { checkEnvironment } from '../../src/envs/rehearsal/check/check.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 export interface ContractOptions {

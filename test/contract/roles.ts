@@ -1,7 +1,7 @@
 /** What agents with different spaces must look like to a learner, by hand: those of test/support/crew.ts, in whatever language. */
 import assert from 'node:assert/strict'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import type { VectorEnvironment } from '../../src/envs/types.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { VectorEnvironment } from '../../src/envs/contract/types.ts'
 
 /** `vector`: one crew. It is closed. */
 export function assertCrew(vector: VectorEnvironment): void {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { differencesOf } from '../../src/envs/fit/fit.ts'
+import { differencesOf } from '../../src/envs/rehearsal/fit/fit.ts'
 
 test('the order of keys in an argument does not count, and that of a list does', () => {
   const run = { id: 'gym:Hopper-v5', version: '1', options: { config: { fee: 2, window: [{ a: 1, b: 2 }, 3] } } }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { BoxSpace, VectorEnvironment } from '../../src/envs/types.ts'
+import type { BoxSpace, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { wrapFor } from '../../src/envs/wrappers/upgrade-images.ts'
 
 /** Pictures of 2 x 3 with two channels: pixel i has the values 10 i and 10 i + 1. */

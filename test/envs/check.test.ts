@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { make } from '../../scripts/examples/my-env.ts'
-import { adaptEnvironment } from '../../src/envs/module/adapt.ts'
-import { checkEnvironment } from '../../src/envs/module/check.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { Environment, StepResult } from '../../src/envs/contract/types.ts'
+import { adaptEnvironment } from '../../src/envs/javascript/adapting/adapt.ts'
 import { makeEnv } from '../../src/envs/registry.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Environment, StepResult } from '../../src/envs/types.ts'
+import { checkEnvironment } from '../../src/envs/rehearsal/check/check.ts'
 
 test('good environments have no problems', () => {
   assert.deepEqual(

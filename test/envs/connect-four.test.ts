@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { moveValues } from '../../src/envs/builtin/connect-four/search.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

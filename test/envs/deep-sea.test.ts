@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { DeepSeaRows } from '../../src/envs/builtin/deep-sea/deep-sea.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 
 /** One episode of `moves` (true: right); rewards, and the cell seen after each step (-1: none). */

@@ -1,7 +1,7 @@
 /** The penalty for frequent faults costs a policy only the faults that its actions cause. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { type WrappedVector, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { inheritMemory } from '../../src/learn/collect/environments.ts'

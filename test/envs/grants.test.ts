@@ -3,7 +3,7 @@ import { appendFileSync, closeSync, openSync, writeFileSync, writeSync } from 'n
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { lookAt, wasEmptied } from '../../src/daemon/files/emptying.ts'
-import { grant, type Limits } from '../../src/envs/grants.ts'
+import { grant, type Limits } from '../../src/envs/host/grants.ts'
 import { givesOneInstance } from '../../src/settings/assignments.ts'
 import { scratchFolder } from '../support/scratch.ts'
 

@@ -1,8 +1,8 @@
 /** Which differences between two hash seeds prove another task. Each environment has five goods, in a set whose order is ORDERS[hashSeed]. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { changesTask } from '../../src/envs/sample/hash-order.ts'
-import type { Play } from '../../src/envs/sample/play.ts'
+import { changesTask } from '../../src/envs/rehearsal/sample/hash-order.ts'
+import type { Play } from '../../src/envs/rehearsal/sample/play.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const ORDERS = [

@@ -1,11 +1,11 @@
 /** A number that comes in every step's `info` is summed over the episode. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { readInfo } from '../../src/envs/infos/read.ts'
-import { InfoTable } from '../../src/envs/infos/table.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { readInfo } from '../../src/envs/contract/infos/read.ts'
+import { InfoTable } from '../../src/envs/contract/infos/table.ts'
+import type { VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { VectorEnvironment } from '../../src/envs/types.ts'
 import { infoTexts } from '../../src/observe/terminal/info-text.ts'
 
 /** Costs 2, 1 and 0. The second step lacks `gap`, and only the last has `profit`. One info object serves all steps. */

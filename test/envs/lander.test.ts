@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RevoluteJoint } from 'planck'
 import { landLander, landLanderContinuously } from '../../scripts/bench/environments/heuristics.ts'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { LanderWorld } from '../../src/envs/builtin/lander/lander-world.ts'
 import { LegJoint } from '../../src/envs/builtin/lander/leg-joint.ts'
-import { Pcg64Rows } from '../../src/envs/builtin/pcg64.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { Pcg64Rows } from '../../src/envs/contract/pcg64.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 
 /** All states of a few landings under the heuristic. */

@@ -1,8 +1,8 @@
 /** Wrappers around environments that forbid some of their choices. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 
 /** Two rows of two choices, of which none may be taken twice in a row; both are allowed at the beginning. */

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { actionForm } from '../../src/envs/module/acting.ts'
-import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/module/declared.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/contract/declared.ts'
+import { actionForm } from '../../src/envs/javascript/adapting/acting.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 
 interface Vector {

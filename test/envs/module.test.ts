@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as corridor from '../../scripts/examples/my-env.ts'
-import { registerModule } from '../../src/envs/module/module.ts'
+import { registerModule } from '../../src/envs/loading/register.ts'
 import { findEnvironment, makeEnv } from '../../src/envs/registry.ts'
 
 test('a module is registered under its id, with its facts and its digest', () => {

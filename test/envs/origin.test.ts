@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { codeClauses } from '../../src/envs/files/difference.ts'
+import { codeClauses } from '../../src/envs/identity/files/difference.ts'
 import { differingSettings } from '../../src/observe/reports/differences.ts'
 import type { StatedEnvironment } from '../../src/ports/files.ts'
 import { keptArguments } from '../../src/saved/kept-arguments.ts'

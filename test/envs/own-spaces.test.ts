@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { actionForm } from '../../src/envs/module/acting.ts'
-import { observationForm } from '../../src/envs/module/observing.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { actionForm } from '../../src/envs/javascript/adapting/acting.ts'
+import { observationForm } from '../../src/envs/javascript/adapting/observing.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 
 /** [3, 8, 9]: channels first; its pixel (row, column) of channel c is 100 c + 10 row + column. */

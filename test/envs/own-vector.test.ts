@@ -1,10 +1,10 @@
 /** Vector forms of people's own: what their faults cost, and how they are compared with the single form. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { whyFormsDiffer } from '../../src/envs/module/forms.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { ActionMasks, BoxSpace, Environment, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { ActionMasks, BoxSpace, Environment, VectorEnvironment } from '../../src/envs/types.ts'
+import { whyFormsDiffer } from '../../src/envs/rehearsal/check/forms.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const observationSpace: BoxSpace = { kind: 'box', shape: [1], low: Float32Array.of(0), high: Float32Array.of(9) }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Pcg64Rows } from '../../src/envs/builtin/pcg64.ts'
+import { Pcg64Rows } from '../../src/envs/contract/pcg64.ts'
 
 /** Answers of numpy.random.default_rng(seed). */
 const known = [

@@ -1,9 +1,9 @@
 /** The statistics of observations and rewards count a rare value in full and a faulty episode hardly at all. Plain sums are the reference. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { BoxSpace, VectorEnvironment } from '../../src/envs/types.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { BoxSpace, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { type Moments, pooled } from '../../src/envs/wrappers/moments.ts'
 import { STEP } from '../../src/envs/wrappers/values/units.ts'
 import { type WrappedVector, wrapVector } from '../../src/envs/wrappers/wrap.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { box, type Picture, pixelPicture, type Shape, withAspect } from '../../src/envs/picture.ts'
-import { rasterise } from '../../src/envs/raster.ts'
+import { box, type Picture, pixelPicture, type Shape, withAspect } from '../../src/envs/contract/picture.ts'
+import { rasterise } from '../../src/envs/contract/raster.ts'
 
 /** Draws on a board of 6 x 4 units and pixels; '#' where red, '.' where black. */
 function drawn(...shapes: Shape[]): string[] {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { ownEnvironment } from '../../src/platform/node/modules/own-environment.ts'
-import { rehearsalOf } from '../../src/platform/node/threads/stage.ts'
+import { ownEnvironment } from '../../src/platform/node/preflight/own-environment.ts'
+import { rehearsalOf } from '../../src/platform/node/preflight/stage.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 for (const [holder, sharing] of [

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { VECTOR_ROWS_MAX } from '../../src/envs/contract/limits.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { vectorOfSingles } from '../../src/envs/javascript/vector.ts'
-import { VECTOR_ROWS_MAX } from '../../src/envs/limits.ts'
 import { findEnvironment, listEnvironments, makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Environment } from '../../src/envs/types.ts'
 
 /** Counts its steps in the observation; ends when it reaches `end`. */
 function counter(end: number): Environment {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { drawSeed, instanceSeed, seedAfter } from '../../src/envs/contract/seeds.ts'
+import { seedFor } from '../../src/envs/identity/source.ts'
 import { makeVectorEnv, registerEnv, savedRegistry } from '../../src/envs/registry.ts'
-import { drawSeed, instanceSeed, seedAfter } from '../../src/envs/seeds.ts'
-import { seedFor } from '../../src/envs/source.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
-import { nameTask } from '../../src/envs/python/tasks/names.ts'
+import { nameTask } from '../../src/envs/identity/python-names.ts'
+import { gymnasiumId, namedSource, programId, sourceOf, stepPatienceMs } from '../../src/envs/identity/source.ts'
 import { findEnvironment, registerEnv } from '../../src/envs/registry.ts'
-import { gymnasiumId, namedSource, programId, sourceOf, stepPatienceMs } from '../../src/envs/source.ts'
 
 test('an id tells the source, what a joiner needs, and whether a step has a deadline', () => {
   const file = nameTask({ file: resolve('maze.py'), version: './maze.py 0' })

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { coverLandmark } from '../../src/envs/builtin/spread/heuristic.ts'
 import { SpreadRows } from '../../src/envs/builtin/spread/spread.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
 
 function buffersOf({ count, observationSpace }: VectorEnvironment): VectorBuffers {
   const length = count * observationSpace.low.length

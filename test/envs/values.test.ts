@@ -1,9 +1,9 @@
 /** The wrappers normaliseValues and screenOutliers, on scripted episodes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { VectorEnvironment } from '../../src/envs/types.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { valueFacts } from '../../src/envs/wrappers/values/units.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import { readRange } from '../../src/envs/contract/options/ranges.ts'
+import { optionsHere } from '../../src/envs/identity/arguments/arguments.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { readRange } from '../../src/envs/singles/varying.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 
 /** Shows what it was made with and the seed of its episode; an episode has one step. */

@@ -1,7 +1,7 @@
 /** Wrappers around observations with several parts: [speed 1, camera 2 x 2 x 1, goal 2], and around actions of choices and numbers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
+import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 
 const space: BoxSpace = {

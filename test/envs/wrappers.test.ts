@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { makeVectorEnv } from '../../src/envs/registry.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
 import { RunningMoments } from '../../src/envs/wrappers/moments.ts'
 import { wrapperIds, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 

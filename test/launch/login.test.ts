@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { loginCause, loginScript, needsAnswer, wasDropped } from '../../src/launch/login.ts'
 import { LoginSlots } from '../../src/launch/setup/login-slots.ts'
 import { Ssh } from '../../src/launch/ssh.ts'
-import { systemClock } from '../../src/platform/node/clock.ts'
+import { systemClock } from '../../src/util/system-clock.ts'
 import { FakeHosts, program } from '../support/hosts.ts'
 
 const NO_NEWS = { ended: () => undefined, carry: () => undefined }

@@ -5,7 +5,7 @@ import { type HostContext, LaunchedHost } from '../../src/launch/launched-host.t
 import { RESTARTS } from '../../src/launch/limits.ts'
 import { localLink } from '../../src/launch/local-link.ts'
 import { Restarts } from '../../src/launch/restarts.ts'
-import { systemClock } from '../../src/platform/node/clock.ts'
+import { systemClock } from '../../src/util/system-clock.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 /** Returns a function that plays one fault, and resolves with what the launcher did about it. */

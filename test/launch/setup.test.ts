@@ -12,8 +12,8 @@ import { survival } from '../../src/launch/setup/logout.ts'
 import { readRequirements } from '../../src/launch/setup/requirements.ts'
 import { differences } from '../../src/launch/setup/versions.ts'
 import { Ssh } from '../../src/launch/ssh.ts'
-import { systemClock } from '../../src/platform/node/clock.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { systemClock } from '../../src/util/system-clock.ts'
 import { FakeHosts, program } from '../support/hosts.ts'
 
 const NO_NEWS = { ended: () => undefined, carry: () => undefined }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
-import type { BoxSpace, Space } from '../../src/envs/types.ts'
+import type { BoxSpace, Space } from '../../src/envs/contract/types.ts'
 import { ActorCriticLoss } from '../../src/learn/algorithms/actor-critic-loss.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'

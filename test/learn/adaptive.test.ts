@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
 import { Adaptation, type Observed } from '../../src/learn/algorithms/ppo/adaptation.ts'
 import { ppo } from '../../src/learn/algorithms/ppo/definition.ts'
 import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { boxSpace } from '../../src/envs/spaces.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
 import { MAX_EPISODES } from '../../src/learn/demonstrations/limits.ts'
 import { readEpisodes, type Spaces } from '../../src/learn/demonstrations/read.ts'
 import { wrapEpisodes } from '../../src/learn/demonstrations/wrapped.ts'

@@ -1,7 +1,7 @@
 /** A saved policy's results never mislead silently: repeated episodes, cut episodes, missing masks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Repeats } from '../../src/envs/module/repeats.ts'
+import { Repeats } from '../../src/envs/rehearsal/repeats.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import { playedHere } from '../../src/saved/played-environment.ts'
 import { played, policyIn } from './evaluation-warnings-fixtures.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ImageScaling } from '../../src/envs/types.ts'
+import type { ImageScaling } from '../../src/envs/contract/types.ts'
 import { scaledPixel } from '../../src/envs/wrappers/image-scale.ts'
 import { storeBytes } from '../../src/learn/frames/layout.ts'
 import { FrameStore } from '../../src/learn/frames/store.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
-import { goalLayout } from '../../src/envs/goals/layout.ts'
+import { goalLayout } from '../../src/envs/contract/goals.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'

@@ -1,6 +1,7 @@
 /** Environments in lanes on virtual time: a lane's step passes beside the caller, between `begin` and `finish`. */
+
+import type { Space, VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import type { Space, VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
 
 const OBSERVED = { kind: 'box', shape: [2], low: Float32Array.of(-9, -9), high: Float32Array.of(9, 9) } as const
 

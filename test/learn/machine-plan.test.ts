@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { stepCostOf } from '../../src/envs/step-cost.ts'
+import { stepCostOf } from '../../src/envs/contract/step-cost.ts'
 import { evaluationWorkers } from '../../src/learn/evaluate/workers.ts'
 import { choose, planMachine, type Workload } from '../../src/learn/machine/plan.ts'
 import { baseSizes, environmentsOf, fragmentWith, sizesAlone, sizesInGroup, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'

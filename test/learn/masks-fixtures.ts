@@ -1,6 +1,6 @@
 /** What masks.test.ts and test/learning/masks.test.ts share. */
 import assert from 'node:assert/strict'
-import { registerModule } from '../../src/envs/module/module.ts'
+import { registerModule } from '../../src/envs/loading/register.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import * as ticTacToe from '../support/tic-tac-toe.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import { registerModule } from '../../src/envs/module/module.ts'
+import { registerModule } from '../../src/envs/loading/register.ts'
 import { makeVectorEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'

@@ -1,7 +1,7 @@
 /** Policies over several choices and numbers at once, and over choices of which some are forbidden: answers by hand. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { CompositeSpace } from '../../src/envs/types.ts'
+import type { CompositeSpace } from '../../src/envs/contract/types.ts'
 import { bestAction } from '../../src/learn/maths/q-losses.ts'
 import { CategoricalHead } from '../../src/learn/networks/heads/categorical.ts'
 import { CompositeHead } from '../../src/learn/networks/heads/composite.ts'

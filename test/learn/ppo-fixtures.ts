@@ -1,5 +1,5 @@
+import type { BoxSpace, Space } from '../../src/envs/contract/types.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import type { BoxSpace, Space } from '../../src/envs/types.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { toySettings } from './toy.ts'
 

@@ -1,7 +1,7 @@
 /** A learner that is saved and restored goes on bit for bit: after as many updates everything it would save again is the same. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { registerModule } from '../../src/envs/module/module.ts'
+import { registerModule } from '../../src/envs/loading/register.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { withNewEpisodes } from '../../src/learn/new-episodes.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../src/envs/contract/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Rollout } from '../../src/learn/collect/rollout.ts'

@@ -1,8 +1,8 @@
 /** SAC's random shifts move each camera image as a whole, and nothing else. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { ObservationPart } from '../../src/envs/types.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { ObservationPart } from '../../src/envs/contract/types.ts'
 import { shiftImages } from '../../src/learn/algorithms/sac/shifts.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

@@ -1,8 +1,8 @@
 /** Networks follow from the observation, from what the user chose, and from the policy that a run starts from. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { inheritedWeights } from '../../src/learn/defaults/inherited.ts'
 import type { Task } from '../../src/learn/task.ts'

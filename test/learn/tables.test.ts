@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Task } from '../../src/learn/task.ts'
 import { meanOf } from '../../src/util/numbers.ts'

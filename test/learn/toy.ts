@@ -1,8 +1,8 @@
 /** Toy environments and settings that the learner's tests share. Importing this file registers the environments. */
 
+import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/contract/types.ts'
 import { vectorOfSingles } from '../../src/envs/javascript/vector.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/types.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { measureIn } from '../../scripts/bench/small/measure.ts'
 import { continuous, discrete, type Random, type SmallTask } from '../../scripts/bench/small/task.ts'
 import { chance } from '../../scripts/bench/tasks/chance.ts'
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { ROOT } from '../support/tiers.ts'
 
 const [SIDE, STEPS] = [12, 8]

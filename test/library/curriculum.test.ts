@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { ATTRIBUTES_FILE } from '../../src/envs/python/tasks/attributes.ts'
+import { noteAttributes } from '../../src/envs/host/notes.ts'
+import { ATTRIBUTES_FILE } from '../../src/envs/identity/attributes.ts'
+import { followingAttributes } from '../../src/envs/loading/attributes.ts'
 import { Curriculum } from '../../src/library/train/curriculum.ts'
-import { followingAttributes } from '../../src/platform/node/modules/attributes.ts'
-import { noteAttributes } from '../../src/platform/node/notes.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 /** The arguments that a new instance's method gets, after a callback has called it with 1 to `calls`. */

@@ -1,8 +1,8 @@
 /** A rule that holds an environment gets the instance that it plays, and one with a planning model keeps that. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { registerRule, ruled } from '../../src/envs/rules/ruled.ts'
-import { boundController } from '../../src/platform/node/modules/rules/bound.ts'
+import { registerRule, ruled } from '../../src/envs/javascript/wrappers/ruled.ts'
+import { boundController } from '../../src/envs/loading/rules/bound.ts'
 import { Market, Plant } from '../support/price-env.ts'
 
 /** The same task with its state in a private field, and in a closure. */

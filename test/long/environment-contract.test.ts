@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { make, maxEpisodeSteps } from '../../scripts/examples/my-env.ts'
-import { allocateActions, allocateBuffers } from '../../src/envs/buffers.ts'
+import { allocateActions, allocateBuffers } from '../../src/envs/contract/buffers.ts'
 import { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { environmentContract } from '../contract/environment.ts'
 

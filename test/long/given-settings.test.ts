@@ -1,7 +1,7 @@
 /** A given hyperparameter reaches the manifest, also where it equals a default: for every algorithm, name and kind of environment. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { boxSpace } from '../../src/envs/spaces.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
 import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import { isValid, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { planRun } from '../../src/peer/joining/create.ts'

@@ -1,8 +1,8 @@
 /** Swarms go through sleeps, kills, stale resumes and partitions. test/learning/lives.test.ts draws many more histories. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { loadOwnModule } from '../../src/envs/loading/own-module.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
-import { loadOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import { decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
 import { checkLife, drawLife, type Life } from '../support/lives.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'

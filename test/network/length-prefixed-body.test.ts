@@ -6,7 +6,7 @@ import * as fc from 'fast-check'
 import { REQUEST_PIECE_BYTES } from '../../src/network/limits.ts'
 import { Operation } from '../../src/network/operation.ts'
 import { BodyReader, writeBody } from '../../src/network/streams/length-prefixed-body.ts'
-import { systemClock } from '../../src/platform/node/clock.ts'
+import { systemClock } from '../../src/util/system-clock.ts'
 
 const MAX_BYTES = 100
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNetwork, type NetworkOptions } from '../../src/network/host.ts'
-import { systemClock } from '../../src/platform/node/clock.ts'
 import type { Log } from '../../src/ports/log.ts'
 import type { Network } from '../../src/ports/network.ts'
 import type { VirtualClock } from '../../src/sim/clock.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { systemClock } from '../../src/util/system-clock.ts'
 
 export const forever = new AbortController().signal
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { diagnose, type Situation } from '../../src/daemon/warnings/not-learning.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
 import { Signs } from '../../src/learn/collect/signs.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import type { Progress } from '../../src/ports/learner.ts'

@@ -1,9 +1,9 @@
 /** Which of two policies is better where a time limit cuts the task, with rules in place of networks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Tracer } from '../../src/learn/evaluate/traces.ts'
 import { Contest } from '../../src/peer/evaluating/contest.ts'

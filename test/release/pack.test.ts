@@ -154,7 +154,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
     'lib/policy.d.ts',
     'lib/engines/wasm/kernels/kernels-wide.wasm',
     ...(withoutNative ? [] : ['lib/engines/wasm/kernels/kernels-linux-x64.node']),
-    'lib/envs/bridge/python/bridge.py',
+    'lib/envs/python/server/bridge.py',
     'lib/platform/node/entries/learner-worker.js',
     'lib/LICENSES',
   ]) {

@@ -4,7 +4,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, test } from 'node:test'
-import { requireNamed } from '../../src/envs/python/tasks/arguments.ts'
+import { requireNamed } from '../../src/envs/identity/arguments/arguments.ts'
 import { hinted } from '../../src/session/results/hints.ts'
 import { callOf } from '../../src/session/train/request.ts'
 import { SETTING_NAMES } from '../../src/settings/flags.ts'

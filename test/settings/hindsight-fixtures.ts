@@ -1,11 +1,11 @@
 /** What hindsight.test.ts and test/learning/hindsight.test.ts share. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { registerOwnModule } from '../../src/envs/loading/own-module.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
-import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { toySettings } from '../learn/toy.ts'

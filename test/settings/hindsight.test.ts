@@ -1,8 +1,8 @@
 /** Which runs get hindsight replay, and what their learners do with it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { registerOwnModule } from '../../src/envs/loading/own-module.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
-import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import { dryRun } from '../../src/session/dry-run.ts'
 import { forGoalPolicy } from '../../src/settings/alternatives.ts'
 import { settingsIn } from '../../src/settings/printed.ts'

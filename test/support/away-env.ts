@@ -1,7 +1,7 @@
 /** An environment that needs a server. Its calls throw while the folder in the variable AWAY has a file named `make`, `reset` or `step`. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 
 export const id = 'Test/Away-v0'
 

@@ -1,5 +1,5 @@
 /** Dots and boxes on two by two boxes, as a user's module: a player who closes a box scores and moves again. A coin says who begins. */
-import type { OwnEnvironment } from '../../src/envs/module/declared.ts'
+import type { OwnEnvironment } from '../../src/envs/contract/declared.ts'
 
 export const id = 'Boxes-v0'
 export const players = 2

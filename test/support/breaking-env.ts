@@ -1,5 +1,5 @@
 /** Good for as many steps as a trial before the run takes, and for the first rollouts; then every third step throws, so no episode ends. */
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 
 const GOOD_STEPS = 3_000
 let steps = 0

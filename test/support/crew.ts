@@ -1,5 +1,5 @@
 /** Two scouts, a pilot and a crane, whose spaces differ in every way, for one step. Each reward spells out the action that its agent was given. */
-import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/module/declared.ts'
+import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/contract/declared.ts'
 
 const box = (low: number | number[], high: number, size: number): DeclaredSpace => ({ kind: 'box', shape: [size], low, high })
 const discrete = (n: number): DeclaredSpace => ({ kind: 'discrete', n })

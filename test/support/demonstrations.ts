@@ -1,5 +1,5 @@
 /** Demonstrations without Python. */
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import type { Demonstration } from '../../src/ports/demonstrations.ts'
 
 export type Player = (observation: Float32Array, mask?: Uint8Array) => number | Float32Array

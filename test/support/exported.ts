@@ -3,7 +3,7 @@
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { withRowsOf } from '../../src/learn/networks/tables.ts'
 import { preset } from '../../src/learn/presets.ts'

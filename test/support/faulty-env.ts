@@ -3,7 +3,7 @@
  * It does so in step `at` after it was made. Of `steps`, two shared words, the first says how many steps all of its kind may make, the second how
  * many they have begun: the next one waits until the first says more.
  */
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 
 export const id = 'Test/Faulty-v0'
 

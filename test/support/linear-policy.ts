@@ -1,6 +1,6 @@
 /** Policy files for environments that are only their spaces, with a linear network whose results can be computed by hand. */
 import { layout } from '../../src/engines/layout/layout.ts'
-import { MAX_ROWS_OPTION } from '../../src/envs/max-rows.ts'
+import { MAX_ROWS_OPTION } from '../../src/envs/contract/options/max-rows.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'

@@ -1,7 +1,7 @@
 /** Environments in which something goes wrong after a policy has been learned. Importing this file registers them. */
 import { between, changed, continuous, discrete, episodic, readings } from '../../scripts/bench/small/task.ts'
+import type { StepResult } from '../../src/envs/contract/types.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import type { StepResult } from '../../src/envs/types.ts'
 
 /** What all instances share. A test sets these before it trains. */
 export const world = { episodes: 0, unstableEpisode: -1, price: 0 }

@@ -1,5 +1,5 @@
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Environment } from '../../src/envs/types.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 /** Episodes of 20 steps. Action 1 adds `usual` to the reward of a step, and once in 200 times `rare`. */

@@ -1,6 +1,6 @@
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { Space } from '../../src/envs/contract/types.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Space } from '../../src/envs/types.ts'
 
 /** Registers an environment with these spaces whose episodes have one step; returns `id`. */
 export function custom(id: string, shape: number[], actionSpace: Space): string {

@@ -1,5 +1,5 @@
 /** A queue that gains a job in each step, up to `most`. Choosing the first job pays 1. */
-import type { DeclaredSpace } from '../../src/envs/module/declared.ts'
+import type { DeclaredSpace } from '../../src/envs/contract/declared.ts'
 
 export const maxEpisodeSteps = 300
 

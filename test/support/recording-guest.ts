@@ -9,7 +9,7 @@ import type { Network } from '../../src/ports/network.ts'
 if (isMainThread) {
   const { createNetwork } = await import('../../src/network/host.ts')
   const { SameUserFolder } = await import('../../src/platform/node/same-user.ts')
-  const { systemClock: clock } = await import('../../src/platform/node/clock.ts')
+  const { systemClock: clock } = await import('../../src/util/system-clock.ts')
   const { systemRandom: random } = await import('../../src/platform/node/random.ts')
   SameUserFolder.prototype.secretOf = async () => null
 

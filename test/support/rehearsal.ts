@@ -1,8 +1,8 @@
 /** The rehearsal of an environment in this thread, on a clock that stands still. */
-import { canIsolate } from '../../src/envs/rehearsal/instances.ts'
+import { canIsolate } from '../../src/envs/placement.ts'
 import { playAlone } from '../../src/envs/rehearsal/plays.ts'
 import { rehearse } from '../../src/envs/rehearsal/rehearsal.ts'
-import { stageHere } from '../../src/platform/node/threads/stage.ts'
+import { stageHere } from '../../src/platform/node/preflight/stage.ts'
 
 const nowMs = () => 0
 

@@ -2,7 +2,7 @@
  * A toy whose last info repeats its episode: `profit` is the return (1 for each action 2), `steps` the length, and `is_success` whether the last action
  * paid. It writes into one object, which `reset` empties. With `endless` only a time limit ends an episode; `extra` is added to each info.
  */
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 
 export const id = 'Test/Scored-v0'
 

@@ -1,10 +1,10 @@
 /** Learners in the environment of scored-env.ts, and what their metrics must be. */
 import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
+import { registerOwnModule } from '../../src/envs/loading/own-module.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
-import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import type { Progress } from '../../src/ports/learner.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { faultySettings } from './faulty.ts'

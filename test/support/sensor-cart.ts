@@ -1,5 +1,5 @@
 /** A cart must drive under a ball within 16 steps. Its observation is made of the sensors that a test names. */
-import type { Environment } from '../../src/envs/types.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const SIDE = 16

@@ -2,7 +2,7 @@
  * Agents that work shifts: agent i plays the steps from `spans[i][0]` to before `spans[i][1]`, sees [1 + i, step], and gets 1 for each step.
  * test/envs/bridge/shifts.py is the same in PettingZoo. With `masked` only choice 3 is allowed, and any other throws.
  */
-import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/module/declared.ts'
+import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/contract/declared.ts'
 
 interface ShiftOptions {
   readonly spans?: readonly (readonly [first: number, end: number])[]

@@ -4,10 +4,10 @@
  */
 
 import { createEngine } from '../../src/engines/create.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/contract/seeds.ts'
+import { boxSpace } from '../../src/envs/contract/spaces.ts'
+import type { Environment } from '../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
-import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'

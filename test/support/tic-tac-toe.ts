@@ -3,8 +3,8 @@
  * taking one throws. A module as users write them.
  */
 
-import { packArrays, unpackArrays } from '../../src/envs/memory.ts'
-import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/types.ts'
+import { packArrays, unpackArrays } from '../../src/envs/contract/memory.ts'
+import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/contract/types.ts'
 
 const LINES = [
   [0, 1, 2],

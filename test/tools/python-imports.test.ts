@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { filesUnder, ROOT } from '../support/tiers.ts'
 
 /** The folders of the packages that other folders import by name. */
-const PACKAGE_FOLDERS = ['src/python', 'src/envs/bridge/python']
+const PACKAGE_FOLDERS = ['src/python', 'src/envs/python/server']
 
 /** For each import, the dotted names that it may mean, the most specific first: `from a import b` means `a.b` if that is a module. */
 function importsIn(source: string): string[][] {

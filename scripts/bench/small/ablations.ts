@@ -49,7 +49,10 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   // An action that costs at once would die out before it pays.
   'no-log-barrier': { tasks: ['Bins', 'Fleet', 'Machine'], set: { logBarrier: '0', explorationSteps: '0' } },
   // Bounds can be far wider than any good action.
-  'no-reach': { tasks: ['Papers', 'Chain', 'WideDials'], patch: ['envs/module/reach.ts', 'TRUSTED_WIDTH = 8', 'TRUSTED_WIDTH = Infinity'] },
+  'no-reach': {
+    tasks: ['Papers', 'Chain', 'WideDials'],
+    patch: ['envs/rehearsal/reach.ts', 'TRUSTED_WIDTH = 8', 'TRUSTED_WIDTH = Infinity'],
+  },
   // The worth of the entropy bonus for images has not been measured.
   'no-entropy': { tasks: ['Board', 'Wave'], patch: [RECIPE, "actionSpace.kind === 'box' || ofPictures", 'true || ofPictures'] },
   // Random actions do not reach a distant reward.
@@ -69,7 +72,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   // One image shows no motion.
   'no-frames': { tasks: ['Wave'], set: { frameStack: '1' } },
   // A policy could end costly episodes by crashing the environment.
-  'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
+  'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/contract/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
   // A policy may only have learned to avoid penalties.
   'no-equal-rewards': { tasks: ['Cliff', 'Key'], patch: [`${PPO}/advantages.ts`, 'return hasNoGoal &&', 'return false &&'] },
   // Neighbouring integers have similar effects.

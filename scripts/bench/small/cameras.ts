@@ -1,7 +1,7 @@
 /** Tasks that are seen only through a small camera. Their policy and critic share convolutions, which those of the other tasks do not. */
 
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/contract/types.ts'
 import { chance } from '../tasks/chance.ts'
 import { between, clip, continuous, discrete, episodic, type SmallTask } from './task.ts'
 

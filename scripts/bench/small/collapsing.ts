@@ -1,6 +1,6 @@
 /** Tasks on which a policy can collapse to a bound or to quitting. The first three follow the rules of public environments (../public). */
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/contract/types.ts'
 import { CONTROL } from './control.ts'
 import { IMMEDIATE } from './immediate.ts'
 import { changed, discrete, episodic, normal, type Random, readings, type SmallTask, times } from './task.ts'

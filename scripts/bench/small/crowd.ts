@@ -3,8 +3,8 @@
  * a step into a wall or an obstacle costs 1 and ends the episode, and the goal pays up to 1. Only turning on the spot is safe.
  */
 
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/contract/types.ts'
 import { discrete, type Episode, episodic, type Random, type SmallTask, times } from './task.ts'
 
 const [SIDE, VIEW, OBSTACLES, MOST_STEPS] = [6, 7, 3, 144]

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import type { ActingReplica } from '../../../src/learn/evaluate/episode-runner.ts'
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { NewRun } from '../../../src/settings/new-run.ts'

@@ -1,6 +1,6 @@
 /** Tasks for the ablation alone: each triggers a heuristic that none of the small tasks does. */
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/contract/types.ts'
 import { sumOf } from '../../../src/util/numbers.ts'
 import { chance } from '../tasks/chance.ts'
 import { CONTROL } from './control.ts'

@@ -1,7 +1,8 @@
 /** The form of a small task, and the pieces from which the tasks of this folder are made. */
+
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace, Environment, Space } from '../../../src/envs/contract/types.ts'
 import { makeEnv } from '../../../src/envs/registry.ts'
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace, Environment, Space } from '../../../src/envs/types.ts'
 import { chance } from '../tasks/chance.ts'
 
 export type Random = () => number

@@ -1,5 +1,5 @@
 /** Ordinary tasks on which a heuristic of PPO's defaults could lead to the wrong policy. `against` names its entry in ablations.ts. */
-import { boxSpace } from '../../../src/envs/spaces.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
 import { between, continuous, discrete, episodic, normal, readings, type SmallTask, shares, times } from './task.ts'
 
 type Trap = SmallTask & { readonly against: string }

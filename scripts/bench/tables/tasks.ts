@@ -1,6 +1,6 @@
 /** Tasks whose observation is a table. An episode has 50 steps, and each task has a simple rule as its reference. */
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { BoxSpace } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { BoxSpace } from '../../../src/envs/contract/types.ts'
 import { dispatch } from '../small/immediate.ts'
 import {
   argmax,

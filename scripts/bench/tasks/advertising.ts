@@ -1,5 +1,5 @@
 /** A subscription business over one year. Advertising costs at once, and its leads become customers who have paid it back about 90 days later. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 const DAYS = 365

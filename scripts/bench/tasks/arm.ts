@@ -1,5 +1,5 @@
 /** A flat arm of six damped joints that moves its tip to a random point. Each of its 50 steps costs the distance and a little for the torques. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 const JOINTS = 6

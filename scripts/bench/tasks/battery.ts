@@ -1,5 +1,5 @@
 /** A battery buys and sells electricity for a week, in steps of 15 minutes. Energy that is bought at night pays about 48 steps later. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 const DAY = 96

@@ -1,5 +1,5 @@
 /** A depleted fish stock regrows slowly. Fish that are spared pay about 100 steps later, and a collapse of the stock terminates the episode. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 export const maxEpisodeSteps = 1_000

@@ -2,7 +2,7 @@
  * Each of an episode's first 10 steps shows a sign, and the action that names it earns 1, which is paid 50 steps later. The observation
  * does not show what is owed, so a critic cannot carry a reward across the end of a fragment. Best: 10 an episode, random: 5.
  */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 const SIGNS = 10

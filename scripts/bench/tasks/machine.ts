@@ -1,5 +1,5 @@
 /** A machine produces less as it wears. Maintenance costs at once and pays over hundreds of steps, in episodes of 5,000. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 export const maxEpisodeSteps = 5_000

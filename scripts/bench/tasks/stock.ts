@@ -1,5 +1,5 @@
 /** stock.py in TypeScript: orders are paid at once and arrive twelve days later. Unmet demand is lost. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 export const maxEpisodeSteps = 365

@@ -1,5 +1,5 @@
 /** A price that reverts to its mean. The agent sees a window of prices and its positions, is short, flat or long, and pays a fee for each unit traded. */
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { chance } from './chance.ts'
 
 export const maxEpisodeSteps = 200

@@ -1,6 +1,6 @@
 /** arm.ts as an asynchronous simulator. Each step waits for the milliseconds in the variable BENCH_STEP_MS. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Environment } from '../../../src/envs/types.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { make as makeArm } from './arm.ts'
 
 export const id = 'WaitingArm-v0'

@@ -2,8 +2,8 @@
  * Gives the last peer of a simulated swarm another environment than the others have. All simulated peers make their environments from one
  * registry, so the environment asks whose turn it is.
  */
-import { boxSpace } from '../../../src/envs/spaces.ts'
-import type { Environment, Space } from '../../../src/envs/types.ts'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
+import type { Environment, Space } from '../../../src/envs/contract/types.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { changed, type SmallTask } from '../small/task.ts'
 

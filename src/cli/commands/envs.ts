@@ -1,11 +1,11 @@
 /** `grapevine envs`: lists the built-in environments. With `--check`, it reports a custom environment's problems and gives advice. */
 
-import type { FileChoice } from '../../envs/files/used.ts'
-import { rounded } from '../../envs/module/advice.ts'
-import type { EnvironmentSpec } from '../../envs/types.ts'
+import type { EnvironmentSpec } from '../../envs/contract/types.ts'
+import type { FileChoice } from '../../envs/contract/used-files.ts'
+import { rounded } from '../../envs/rehearsal/check/advice.ts'
 import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/table.ts'
-import type { Preflight } from '../../platform/node/threads/preflight-protocol.ts'
+import type { Preflight } from '../../platform/node/preflight/protocol.ts'
 import { BAD_USAGE, DONE } from '../../session/exit.ts'
 import type { Io } from '../../session/io.ts'
 import { programOf } from '../../session/program-words.ts'
@@ -68,7 +68,7 @@ async function checkTask(env: string, { set: sets, include, exclude }: Given, js
   const [{ checkedEnvironment }, { earlyAssignments, earlyOptions }, { beforeTraining }] = await Promise.all([
     import('../checked-environment.ts'),
     import('../../settings/assignments.ts'),
-    import('../../platform/node/modules/own-environment.ts'),
+    import('../../platform/node/preflight/own-environment.ts'),
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
   const { underOurNames } = await import('../../settings/hyperparameters.ts')

@@ -2,11 +2,11 @@
 
 import { Option } from 'commander'
 import type { Engine } from '../../engines/engine.ts'
-import { infoMetrics } from '../../envs/infos/metrics.ts'
-import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
+import { infoMetrics } from '../../envs/contract/infos/metrics.ts'
+import { VECTOR_ROWS_MAX } from '../../envs/contract/limits.ts'
+import { isRule } from '../../envs/identity/rule.ts'
+import { namedSource } from '../../envs/identity/source.ts'
 import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
-import { isRule } from '../../envs/rules/option.ts'
-import { namedSource } from '../../envs/source.ts'
 import { playedEpisodes } from '../../learn/evaluate/evaluation.ts'
 import { figureText, tooFewText } from '../../observe/figure.ts'
 import { plural, mean as shownMean, terminalSafe } from '../../observe/format.ts'
@@ -186,7 +186,7 @@ export const addEval: AddCommand = (program, { io }) => {
 async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pick<Output, 'write'>): Promise<void> {
   const [{ findEnvironment }, { unsavedTexts }] = await Promise.all([
     import('../../envs/registry.ts'),
-    import('../../envs/module/findings.ts'),
+    import('../../envs/rehearsal/check/findings.ts'),
   ])
   for (const text of await hinted(() => unsavedTexts(findEnvironment(environment.id, environment.options))))
     err.write(`grapevine: ${text}\n`)

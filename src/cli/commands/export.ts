@@ -2,7 +2,7 @@
 
 import { Option } from 'commander'
 import type { Chosen } from '../../daemon/results/run-policy.ts'
-import { PART_ORDER } from '../../envs/fit/order.ts'
+import { PART_ORDER } from '../../envs/contract/options/order.ts'
 import { type Figure, figureOf, figureText } from '../../observe/figure.ts'
 import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
@@ -108,7 +108,7 @@ export const addExport: AddCommand = (program, { io }) => {
     const undescribed = facts.network.own !== undefined && facts.graph === undefined
     const needed = network !== undefined || of === 'mean' || chosen === 'tfjs' || (chosen === 'onnx' && undescribed)
     const engine = needed
-      ? await (await import('../../platform/node/modules/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
+      ? await (await import('../../platform/node/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
       : null
     // `here` is the policy with the environment that it plays in on this machine. If the input is itself an exported file (`checkpoint` is
     // null), that file holds all that another format needs, so the environment is not loaded.

@@ -1,10 +1,10 @@
 /** `grapevine peers`: lists the peers that a data folder's daemon knows, or those of a detached run, and bans or unbans them. */
 
 import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
-import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../platform/node/data-folder.ts'
 import { usageError } from '../../util/errors.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { type AddCommand, examples } from '../command.ts'
 
 interface Flags {

@@ -1,14 +1,14 @@
 /** Plans the ordinary runs of a comparison as `start` would, so that a wrong setting is refused before any run begins. */
 
 import { join } from 'node:path'
-import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
+import { LOCAL_OPTIONS } from '../../envs/identity/privacy/arguments.ts'
+import { namedSource } from '../../envs/identity/source.ts'
+import { unnamedInFiles } from '../../envs/loading/unnamed-options.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { namedSource } from '../../envs/source.ts'
 import { shortDigest } from '../../launch/tree.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { explainRun } from '../../peer/joining/create.ts'
 import { defaultMemoryLimit } from '../../platform/node/memory-watchdog.ts'
-import { unnamedInFiles } from '../../platform/node/modules/unnamed-options.ts'
 import { systemRandom } from '../../platform/node/random.ts'
 import type { Io } from '../../session/io.ts'
 import { withStartSettings } from '../../session/launch.ts'

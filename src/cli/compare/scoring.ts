@@ -3,7 +3,7 @@
  * that have no part in the score.
  */
 import type { Engine } from '../../engines/engine.ts'
-import { refusal } from '../../envs/grants.ts'
+import { refusal } from '../../envs/host/grants.ts'
 import { instancesWithin, withAllAgents } from '../../learn/collect/instances.ts'
 import type { Evaluation } from '../../learn/evaluate/evaluation.ts'
 import type { EvaluationOptions } from '../../learn/evaluate/options.ts'

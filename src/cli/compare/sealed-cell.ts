@@ -1,6 +1,6 @@
-/** Keeps private arguments (envs/privacy) out of a comparison's results, tables and pictures, whether they are set or varied. */
-import { privateOptions, sealWith } from '../../envs/privacy/arguments.ts'
-import { namedValues, withoutPrivateText } from '../../envs/privacy/text.ts'
+/** Keeps private arguments (envs/identity/privacy) out of a comparison's results, tables and pictures, whether they are set or varied. */
+import { privateOptions, sealWith } from '../../envs/identity/privacy/arguments.ts'
+import { namedValues, withoutPrivateText } from '../../envs/identity/privacy/text.ts'
 import { ENVIRONMENT_PREFIX } from '../../settings/assignments.ts'
 import { PLACEHOLDER, withPlaceholders } from '../../settings/machines/private-flags.ts'
 import { type Cell, environmentOptionsOf, type Placed } from '../../sim/compare/cell.ts'

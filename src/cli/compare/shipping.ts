@@ -1,10 +1,10 @@
 /** Lists what a copy of a comparison's environment needs, as on a host, and adapts each run to the place in which it runs. */
 
-import { namedSource } from '../../envs/source.ts'
+import { namedSource } from '../../envs/identity/source.ts'
+import { tooLargeText } from '../../envs/loading/listed-folders.ts'
 import type { Place } from '../../launch/slots/machines.ts'
 import { mergedTask } from '../../launch/slots/merged-task.ts'
 import { type Task, taskOf } from '../../launch/task.ts'
-import { tooLargeText } from '../../platform/node/modules/listed-folders.ts'
 import type { PeerFlags } from '../../session/flags.ts'
 import { ENVIRONMENT_PREFIX } from '../../settings/assignments.ts'
 import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, VARIABLES_NEED_HOSTS } from '../../settings/machines/hosts.ts'

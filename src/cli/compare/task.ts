@@ -1,8 +1,8 @@
 /** Plans or runs one simulation of a comparison in this process, after registering its environment if that is a custom one. */
 
-import { namedSource } from '../../envs/source.ts'
+import { namedSource } from '../../envs/identity/source.ts'
+import { awaitingIfNeeded, loadOwnModule } from '../../envs/loading/own-module.ts'
 import type { BrokenRule } from '../../learn/evaluate/broken.ts'
-import { awaitingIfNeeded, loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { surveyedSimulation } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'

@@ -11,7 +11,6 @@ import type { Engine } from '../../engines/engine.ts'
 import { Curves } from '../../observe/dashboard/history.ts'
 import { encodeGif } from '../../observe/reports/gif.ts'
 import type { Film, Playing } from '../../observe/reports/run-report.ts'
-import { systemClock } from '../../platform/node/clock.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -26,6 +25,7 @@ import { listCheckpoints, readCheckpoint } from '../../store/checkpoints.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { listSnapshots } from '../../store/snapshots.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import {
   EVAL_SEED,
   FILM_HEIGHT,

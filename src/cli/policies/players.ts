@@ -1,7 +1,7 @@
 /** `grapevine eval` with several policies, rules or situations: reads them from the command line, and prints their table. */
-import { isRule, ruleName } from '../../envs/rules/option.ts'
+import { isRule, ruleName } from '../../envs/identity/rule.ts'
+import { loadRule } from '../../envs/loading/own-rule.ts'
 import { withText } from '../../observe/evaluation-text.ts'
-import { loadRule } from '../../platform/node/modules/own-rule.ts'
 import { type Entrant, evaluatePlayers, type Situation, type Tournament } from '../../saved/evaluate-players.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import type { SavedPolicy } from '../../saved/saved-policy.ts'

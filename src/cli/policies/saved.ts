@@ -5,7 +5,7 @@
 import { stat } from 'node:fs/promises'
 import { type Command, Option } from 'commander'
 import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
-import { namedSource } from '../../envs/source.ts'
+import { namedSource } from '../../envs/identity/source.ts'
 import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import { meantRun } from '../../saved/meant-run.ts'
@@ -75,7 +75,7 @@ export async function environmentChoice(
   }
   const options = typedOptions(assigned)
   if (env === undefined) return { options }
-  const { loadPlayedModule } = await import('../../platform/node/modules/own-module.ts')
+  const { loadPlayedModule } = await import('../../envs/loading/own-module.ts')
   return { id: namedSource(env) !== null ? await loadPlayedModule(env, earlyOptions([set], env)) : env, options }
 }
 

@@ -4,13 +4,12 @@
  */
 
 import { once } from 'node:events'
-import { namedSource } from '../../envs/source.ts'
+import { namedSource } from '../../envs/identity/source.ts'
 import { plural, terminalSafe } from '../../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../../observe/terminal/simulation-text.ts'
-import { systemClock } from '../../platform/node/clock.ts'
-import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
+import { ownEnvironment } from '../../platform/node/preflight/own-environment.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import { DONE } from '../../session/exit.ts'
 import { type Context, colourOn, type Io } from '../../session/io.ts'
@@ -25,6 +24,7 @@ import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '..
 import { followingSearch } from '../../sim/searched.ts'
 import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationResult } from '../../sim/simulate.ts'
 import { messageOf } from '../../util/errors.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { OutputFlag } from '../output-flag.ts'
 import { pageParts } from '../pages/page-parts.ts'
 import type { watchSimulation } from './watched-simulation.ts'

@@ -2,12 +2,12 @@
 
 import { newToken } from '../../observe/dashboard/guard.ts'
 import { serveDashboard } from '../../observe/dashboard/server.ts'
-import { systemClock } from '../../platform/node/clock.ts'
 import { playPolicy } from '../../platform/node/threads/play-thread.ts'
 import { LIVE_PERIOD_MS } from '../../session/limits.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
 import type { SimulationHooks } from '../../sim/simulate.ts'
 import { WatchedSwarm } from '../../sim/watched.ts'
+import { systemClock } from '../../util/system-clock.ts'
 
 export interface WatchedSimulation {
   readonly hooks: SimulationHooks

@@ -10,8 +10,8 @@
  * (true if a time limit ended the episode), "observation" (the final one) and "info" (metrics such as {"is_success":true}).
  */
 
+import { declaredAgent } from '../../envs/loading/program/task.ts'
 import { ExternalAgent } from '../../platform/node/agents/agent.ts'
-import { declaredAgent } from '../../platform/node/agents/task.ts'
 import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'

@@ -3,8 +3,8 @@
  * known, and then recorded in the data folder.
  */
 
-import { inOrderOf } from '../../envs/fit/spaces.ts'
-import { hasIndex } from '../../envs/indexed.ts'
+import { hasIndex } from '../../envs/contract/options/indexed.ts'
+import { inOrderOf } from '../../envs/rehearsal/fit/spaces.ts'
 import { actorSpaces } from '../../learn/networks/actor-alone.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
 import type { Workers } from '../../ports/workers.ts'

@@ -3,13 +3,14 @@
  * training, and only one instance if a second would disturb it. Its steps are timed, because they may be far slower than those of
  * training.
  */
-import { PARTS_LEFT_OUT } from '../../envs/fit/order.ts'
-import { hasIndex } from '../../envs/indexed.ts'
+
+import { hasIndex } from '../../envs/contract/options/indexed.ts'
+import { PARTS_LEFT_OUT } from '../../envs/contract/options/order.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
 import { EVALUATION_ROWS } from '../../learn/limits.ts'
 import { actorNetwork, actorWrappers } from '../../learn/networks/actor-alone.ts'
-import { rehearsalOf } from '../../platform/node/threads/stage.ts'
+import { rehearsalOf } from '../../platform/node/preflight/stage.ts'
 import type { Sharing } from '../../ports/files.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachineUse } from '../../ports/machine.ts'

@@ -1,11 +1,11 @@
 /** Loads the environment of `--eval-env` beside the training environment, and works out the options with which it is created. */
 
-import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
-import { readArguments } from '../../envs/python/tasks/arguments.ts'
+import { MAX_ROWS_OPTION } from '../../envs/contract/options/max-rows.ts'
+import { TRIAL_EPISODES, withoutTrials } from '../../envs/contract/options/trials.ts'
+import { readArguments } from '../../envs/identity/arguments/arguments.ts'
+import { EVAL_ID_SUFFIX, namedSource, sourceOf } from '../../envs/identity/source.ts'
 import { newRunOptions } from '../../envs/python/tasks/atari.ts'
-import { EVAL_ID_SUFFIX, namedSource, sourceOf } from '../../envs/source.ts'
-import { TRIAL_EPISODES, withoutTrials } from '../../envs/trials/option.ts'
-import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
+import { ownEnvironment } from '../../platform/node/preflight/own-environment.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'
 import { withRanges } from '../../settings/assignments.ts'
 import type { PeerSettings } from '../../settings/settings.ts'

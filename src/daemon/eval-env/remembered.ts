@@ -1,7 +1,7 @@
 /** Keeps a run's evaluation environment across restarts, so that the best policy is never chosen in another environment by accident. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
+import { LOCAL_OPTIONS } from '../../envs/identity/privacy/arguments.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hasEvalEnv, withEvalEnvFlags } from '../../settings/eval-env.ts'
 import { privateEvalNames, withPlaceholders } from '../../settings/machines/private-flags.ts'

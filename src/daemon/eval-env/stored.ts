@@ -4,9 +4,9 @@
  * after `--env` has been loaded.
  */
 
+import { EVAL_ID_SUFFIX } from '../../envs/identity/source.ts'
 import { newRunOptions } from '../../envs/python/tasks/atari.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { EVAL_ID_SUFFIX } from '../../envs/source.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import { withRanges } from '../../settings/assignments.ts'

@@ -1,19 +1,19 @@
 /**
- * Finds out whether a new instance empties a file that training writes, so that envs/grants.ts can refuse further ones. Python and
+ * Finds out whether a new instance empties a file that training writes, so that envs/host/grants.ts can refuse further ones. Python and
  * JavaScript report a write before it happens (grapevine_bridge/records, modules/records). For native code and child processes, the files are
  * looked at: those of the rehearsal while training's instances are created, and all others around the work of each further instance.
  */
 
 import { rmSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { mayProbe, refusal } from '../../envs/grants.ts'
-import { hasIndex, hasRole } from '../../envs/indexed.ts'
-import type { Options } from '../../envs/options.ts'
-import { COPIES_FOLDER } from '../../envs/role.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { hasIndex, hasRole } from '../../envs/contract/options/indexed.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { mayProbe, refusal } from '../../envs/host/grants.ts'
+import { COPIES_FOLDER } from '../../envs/identity/role.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
+import { claimOn } from '../../envs/loading/records/claims.ts'
+import { copyFirst } from '../../envs/loading/records/copies.ts'
 import type { EvaluationChoice } from '../../peer/options.ts'
-import { claimOn } from '../../platform/node/modules/records/claims.ts'
-import { copyFirst } from '../../platform/node/modules/records/copies.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'

@@ -5,9 +5,9 @@
 
 import { constants, opendirSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { isSkipped } from '../../envs/files/counted.ts'
-import { NO_LOG } from '../../platform/node/modules/records/writes.ts'
-import { likelyVariables } from '../../platform/node/modules/variables.ts'
+import { isSkipped } from '../../envs/identity/files/counted.ts'
+import { NO_LOG } from '../../envs/loading/records/writes.ts'
+import { likelyVariables } from '../../envs/loading/variables.ts'
 
 /** The most files and folders at which the search begins. An option may be a long list of texts. */
 const PLACES_MAX = 64

@@ -1,7 +1,7 @@
 /** The reasons why a daemon stops by itself: it has reached its goal or limit, or it cannot continue although its learner is healthy. */
 
+import { isTooManyRows, roomFor } from '../../envs/contract/options/max-rows.ts'
 import { isEnvironmentGivenUp } from '../../envs/host/fault-texts.ts'
-import { isTooManyRows, roomFor } from '../../envs/max-rows.ts'
 import type { Keeper } from '../../peer/keeper.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'

@@ -3,7 +3,7 @@
  * counts as a failure here. Otherwise an environment that reports only its successes would reach every goal with its first success.
  */
 
-import { SUCCESS } from '../../envs/infos/read.ts'
+import { SUCCESS } from '../../envs/contract/infos/read.ts'
 import { EPISODE_WINDOW } from '../../learn/limits.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { flag } from '../../util/advice.ts'

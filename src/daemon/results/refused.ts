@@ -1,5 +1,5 @@
 /** Asks whether the run in a data folder may have a further instance, for commands that come after training. */
-import { type Purpose, refusal } from '../../envs/grants.ts'
+import { type Purpose, refusal } from '../../envs/host/grants.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { decodeManifest } from '../../wire/manifest.ts'

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { Document, isCollection } from 'yaml'
-import { privateOptions } from '../../envs/privacy/arguments.ts'
+import { privateOptions } from '../../envs/identity/privacy/arguments.ts'
 import { count, mean } from '../../observe/format.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
 import type { RunCheckpoint } from '../../saved/run-checkpoints.ts'

@@ -3,10 +3,11 @@
  * as it then was: its files as an edit (wire/edit.ts), and its behaviour as a new sample. The creator's new sample replaces the run's. A
  * peer that has joined keeps the run's sample, and its own beside it.
  */
+
+import { sourceOf } from '../../envs/identity/source.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
-import type { RunSample } from '../../envs/sample/format.ts'
-import { type PlayApart, recordSample } from '../../envs/sample/trials.ts'
-import { sourceOf } from '../../envs/source.ts'
+import type { RunSample } from '../../envs/rehearsal/sample/format.ts'
+import { type PlayApart, recordSample } from '../../envs/rehearsal/sample/trials.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import type { Edit, EditedFiles } from '../../wire/edit.ts'

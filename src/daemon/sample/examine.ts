@@ -2,8 +2,8 @@
  * Finds all that differs between this machine's environment and its run's, in files and in behaviour, and words it as one finding. A user
  * who accepts that finding has therefore seen all that it covers. Nothing is written here.
  */
-import type { RunSample } from '../../envs/sample/format.ts'
-import { sentence } from '../../envs/sample/texts.ts'
+import type { RunSample } from '../../envs/rehearsal/sample/format.ts'
+import { sentence } from '../../envs/rehearsal/sample/texts.ts'
 import type { EnteredRun } from '../../peer/run/run.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { orSuccessor } from '../../settings/machines/successor.ts'

@@ -1,10 +1,10 @@
 /**
- * Passes a run's sample between peers. A trusted peer gets it whole, and a guest gets its sums (envs/sample/sums.ts). A request is one
+ * Passes a run's sample between peers. A trusted peer gets it whole, and a guest gets its sums (envs/rehearsal/sample/sums.ts). A request is one
  * byte, which is ignored. The answer is the sample, one byte while the run's creator is still recording, or empty if the peer has none.
  */
-import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
-import { SAMPLE_BYTES_MAX } from '../../envs/sample/limits.ts'
-import { summed } from '../../envs/sample/sums.ts'
+import { decodeSample, encodeSample, type RunSample } from '../../envs/rehearsal/sample/format.ts'
+import { SAMPLE_BYTES_MAX } from '../../envs/rehearsal/sample/limits.ts'
+import { summed } from '../../envs/rehearsal/sample/sums.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import { sampleProtocol } from '../../wire/protocol.ts'

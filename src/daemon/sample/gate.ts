@@ -3,10 +3,10 @@
  * then neither opened a file of training, nor changed its data folder, nor sent anything but its report.
  */
 
-import { grant } from '../../envs/grants.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
-import type { RunSample } from '../../envs/sample/format.ts'
-import { acceptedText } from '../../envs/sample/texts.ts'
+import { grant } from '../../envs/host/grants.ts'
+import { optionsHere } from '../../envs/identity/arguments/arguments.ts'
+import type { RunSample } from '../../envs/rehearsal/sample/format.ts'
+import { acceptedText } from '../../envs/rehearsal/sample/texts.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import { checkResumable } from '../../peer/joining/compatible.ts'
 import { currentManifest, forStoredRun } from '../../peer/joining/stored-run.ts'

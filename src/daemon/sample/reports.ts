@@ -3,11 +3,11 @@
  * is its publisher's claim. It causes at most one warning there, names its publisher in the summary, and ends no other peer.
  */
 
-import { differenceText } from '../../envs/sample/compare.ts'
-import type { RunSample } from '../../envs/sample/format.ts'
-import { SUMS } from '../../envs/sample/sums.ts'
-import { foundText } from '../../envs/sample/texts.ts'
-import type { Found } from '../../envs/sample/trials.ts'
+import { differenceText } from '../../envs/rehearsal/sample/compare.ts'
+import type { RunSample } from '../../envs/rehearsal/sample/format.ts'
+import { SUMS } from '../../envs/rehearsal/sample/sums.ts'
+import { foundText } from '../../envs/rehearsal/sample/texts.ts'
+import type { Found } from '../../envs/rehearsal/sample/trials.ts'
 import { plural } from '../../observe/format.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'

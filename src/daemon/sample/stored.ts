@@ -1,5 +1,5 @@
 /** A run's sample in the data folder. */
-import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
+import { decodeSample, encodeSample, type RunSample } from '../../envs/rehearsal/sample/format.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { loadSample, type SampleKind, saveSample } from '../../store/sample.ts'
 

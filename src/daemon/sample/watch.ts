@@ -1,13 +1,14 @@
 /**
- * Keeps a running peer's part in the comparison of environments. The creator stores its rehearsal's sample (envs/sample), serves it, and
+ * Keeps a running peer's part in the comparison of environments. The creator stores its rehearsal's sample (envs/rehearsal/sample), serves it, and
  * names the peers that differ. Any other peer has played the sample before it began (gate.ts), and publishes its result here. A peer that
  * could get no sample then keeps asking, and leaves if it differs. Nothing in this file delays a run's first step.
  */
 
-import { grant, refusal } from '../../envs/grants.ts'
+import { grant, refusal } from '../../envs/host/grants.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
 import type { Rehearsal } from '../../envs/rehearsal/rehearsal.ts'
-import type { RunSample } from '../../envs/sample/format.ts'
+import type { RunSample } from '../../envs/rehearsal/sample/format.ts'
 import {
   causesText,
   coverageText,
@@ -17,9 +18,8 @@ import {
   uncomparedText,
   ungrantedText,
   unplayedText,
-} from '../../envs/sample/texts.ts'
-import { type PlayApart, recordSample } from '../../envs/sample/trials.ts'
-import { sourceOf } from '../../envs/source.ts'
+} from '../../envs/rehearsal/sample/texts.ts'
+import { type PlayApart, recordSample } from '../../envs/rehearsal/sample/trials.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
 import type { PeerId } from '../../ports/network.ts'

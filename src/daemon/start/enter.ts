@@ -1,5 +1,5 @@
-import { declareSingle } from '../../envs/life/single.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { declareSingle } from '../../envs/host/life/single.ts'
+import { optionsHere } from '../../envs/identity/arguments/arguments.ts'
 import { singleOf } from '../../learn/instance-limits.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { obtainRun } from '../../peer/joining/obtain.ts'

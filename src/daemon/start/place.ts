@@ -1,6 +1,5 @@
 /** The step of a start that prepares the locked data folder, and opens the sockets and threads. */
 
-import { systemClock } from '../../platform/node/clock.ts'
 import type { DataFolder } from '../../platform/node/data-folder.ts'
 import { bringBack } from '../../platform/node/rescue.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -8,6 +7,7 @@ import { requireClearRun } from '../../saved/meant-run.ts'
 import { resumeCommand } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { caller, flagsText } from '../../util/advice.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import { swarmKeyOf } from '../control/access-files.ts'
 import { Bans } from '../control/bans.ts'

@@ -1,9 +1,9 @@
 /** The last steps of a start: the first save, and the watch for the goal of `--until`. */
 
 import type { Policy } from '../../peer/evaluating/referee.ts'
-import { systemClock } from '../../platform/node/clock.ts'
 import { baselinesStore } from '../../store/baselines.ts'
 import { loadDeadline } from '../../store/deadline.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { watchUntil } from '../process/reasons-to-leave.ts'
 import type { Running } from '../running.ts'
 import type { SampleWatch } from '../sample/watch.ts'

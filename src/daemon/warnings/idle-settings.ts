@@ -1,9 +1,9 @@
 /** Finds given settings that have no effect. Only an option of the environment changes the task by being ignored, so only that is refused. */
 
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
+import { unnamedInFiles } from '../../envs/loading/unnamed-options.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import type { Run } from '../../peer/run/run.ts'
-import { unnamedInFiles } from '../../platform/node/modules/unnamed-options.ts'
 import { withoutDefaults } from '../../settings/averaging.ts'
 import { withoutPooling } from '../../settings/cooperation.ts'
 import type { NewRun } from '../../settings/new-run.ts'

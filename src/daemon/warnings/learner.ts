@@ -32,7 +32,7 @@ export function watchActors(
 ): () => void {
   const id = algorithmOf(manifest)
   // If a custom environment's instances run in worker threads, `--actors` sets the number of those threads, so it does have an effect.
-  const areWorkers = environment?.inThreads !== undefined && environment.makeVector === undefined
+  const areWorkers = environment != null && 'inThreads' in environment && environment.makeVector === undefined
   if (actors > 0 && !areWorkers && findAlgorithm(id)?.loadActor === undefined) {
     const message = `${id} steps its environments in the learner's own thread; ${flag('actors', actors)} changes nothing.`
     emit({ event: 'warning', code: 'actors_unused', message })

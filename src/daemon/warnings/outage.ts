@@ -1,5 +1,5 @@
-/** Says once that the peer waits for its environment (envs/outage), and once that the environment is back. */
-import { OUTAGE_MS } from '../../envs/limits.ts'
+/** Says once that the peer waits for its environment (envs/host/outage), and once that the environment is back. */
+import { OUTAGE_MS } from '../../envs/contract/limits.ts'
 import type { Run } from '../../peer/run/run.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Running } from '../running.ts'

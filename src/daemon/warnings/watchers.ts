@@ -1,6 +1,6 @@
 /** Starts the watchers that produce a daemon's warnings. The warnings themselves are in the modules imported here. */
 import type { Run } from '../../peer/run/run.ts'
-import { systemClock } from '../../platform/node/clock.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import type { Running } from '../running.ts'
 import { watchAbsurdValues } from './absurd-values.ts'
 import { watchCompany } from './company.ts'

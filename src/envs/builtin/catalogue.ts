@@ -1,7 +1,7 @@
 /** The environments that come with Grapevine. */
 
-import { type NumberOption, readNumbers, refuseOptions } from '../options.ts'
-import type { EnvironmentSpec } from '../types.ts'
+import { type NumberOption, readNumbers, refuseOptions } from '../contract/options/options.ts'
+import type { EnvironmentSpec } from '../contract/types.ts'
 import { AcrobotRows } from './classic/acrobot.ts'
 import { CARTPOLE_OPTIONS, CartPoleRows } from './classic/cartpole.ts'
 import { MountainCarContinuousRows, MountainCarRows } from './classic/mountain-car.ts'

@@ -6,11 +6,11 @@
  */
 
 import { GrapevineError } from '../../util/errors.ts'
-import { checkBuffers, checkLength } from '../buffers.ts'
-import { packArrays, type StateArray, unpackArrays } from '../memory.ts'
-import type { Picture } from '../picture.ts'
-import { instanceSeed } from '../seeds.ts'
-import { asRow, checkActions, sizeOf } from '../spaces.ts'
+import { checkBuffers, checkLength } from '../contract/buffers.ts'
+import { packArrays, type StateArray, unpackArrays } from '../contract/memory.ts'
+import type { Picture } from '../contract/picture.ts'
+import { instanceSeed } from '../contract/seeds.ts'
+import { asRow, checkActions, episodeOver, sizeOf } from '../contract/spaces.ts'
 import type {
   ActionMasks,
   BoxSpace,
@@ -21,7 +21,7 @@ import type {
   StepResult,
   VectorBuffers,
   VectorEnvironment,
-} from '../types.ts'
+} from '../contract/types.ts'
 
 export interface Rows {
   readonly count: number
@@ -217,17 +217,6 @@ function requireAction(space: Space, action: unknown): void {
   const wanted = space.kind === 'discrete' ? `a number from 0 to ${space.n - 1}` : `a Float32Array of ${sizeOf(space)}`
   const given = typeof action === 'object' && action !== null ? action.constructor.name : `${typeof action} ${String(action)}`
   throw new GrapevineError('shape', 'local', `An action here is ${wanted}, not ${given}.`)
-}
-
-/** The error for a step outside an episode. `never` is true if the environment has not been reset yet. */
-export function episodeOver(never: boolean): GrapevineError {
-  return new GrapevineError(
-    'episode_over',
-    'local',
-    never
-      ? 'An environment was stepped before its first reset; call reset first.'
-      : 'An environment was stepped after its episode ended; call reset first.',
-  )
 }
 
 /** The methods that save and restore the rows' state followed by the array `own`. Returns an empty object if the rows cannot be saved. */

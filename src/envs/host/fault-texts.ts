@@ -1,9 +1,9 @@
 /** The messages and errors about an environment's faults, which are the same in both languages. */
 import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { oneInstanceHint } from '../indexed.ts'
-import { TOO_MANY_ROWS } from '../max-rows.ts'
-import { sourceOf } from '../source.ts'
+import { oneInstanceHint } from '../contract/options/indexed.ts'
+import { TOO_MANY_ROWS } from '../contract/options/max-rows.ts'
+import { sourceOf } from '../identity/source.ts'
 import type { GivenUp } from './patience.ts'
 import type { Fault } from './protocol.ts'
 

@@ -1,6 +1,6 @@
 /** What a server's notices have said about each of its rows since its last step began. */
 import type { EpisodeInfo } from '../../ports/info.ts'
-import { readInfo } from '../infos/read.ts'
+import { readInfo } from '../contract/infos/read.ts'
 import type { Fault, Notices } from './protocol.ts'
 
 export const NO_FAULTS: readonly Fault[] = []

@@ -4,8 +4,8 @@
  * arrays.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
-import { choicesOf, sizeOf } from '../spaces.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { choicesOf, sizeOf } from '../contract/spaces.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { Heard } from './heard.ts'
 import { Patience } from './patience.ts'
 import type { Channel } from './protocol.ts'

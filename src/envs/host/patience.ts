@@ -1,5 +1,5 @@
 /** Counts the faults in one lane, and decides when creating an instance again no longer helps. */
-import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
+import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../contract/limits.ts'
 import type { Fault, Rows } from './protocol.ts'
 
 /** The faults of one instance, or of the whole lane, since its last complete episode or ENVIRONMENT_RECOVERED_STEPS good steps. */

@@ -7,8 +7,8 @@
  * requests to one server, and reports the loss of its thread or process as a fault too. The supervisor (supervisor.ts) decides what each
  * fault costs. A row is one instance, or one of its agents.
  */
-import type { Picture } from '../picture.ts'
-import type { ActionMasks, BoxSpace, FaultFacts, Movers, Space, TeamRows, VectorEnvironment } from '../types.ts'
+import type { Picture } from '../contract/picture.ts'
+import type { ActionMasks, BoxSpace, FaultFacts, Movers, Space, TeamRows, VectorEnvironment } from '../contract/types.ts'
 
 /** The arrays that a server reads and writes, as in `VectorBuffers`. The results are valid from an answer until the next request. */
 export interface Rows {

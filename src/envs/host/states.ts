@@ -2,7 +2,7 @@
 
 import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { packArrays } from '../memory.ts'
+import { packArrays } from '../contract/memory.ts'
 
 const LENGTH_BYTES = 4
 

@@ -9,11 +9,11 @@
  * Without a `Supervision` nothing is mended, and a fault is thrown to the caller.
  */
 
-import { allocateActions } from '../buffers.ts'
-import { BY_OTHER_FAULT, BY_OWN_FAULT } from '../infos/fault-mark.ts'
-import { ENVIRONMENT_FAULTS_MAX } from '../limits.ts'
-import { instanceSeed, seedAfter } from '../seeds.ts'
-import type { FaultTeller, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { allocateActions } from '../contract/buffers.ts'
+import { BY_OTHER_FAULT, BY_OWN_FAULT } from '../contract/infos/fault-mark.ts'
+import { ENVIRONMENT_FAULTS_MAX } from '../contract/limits.ts'
+import { instanceSeed, seedAfter } from '../contract/seeds.ts'
+import type { FaultTeller, VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { closeBroken, closedError, created, faultError, faultText, givenUpError } from './fault-texts.ts'
 import { NO_FAULTS } from './heard.ts'
 import { copyRows, type Lane } from './lane.ts'

@@ -1,7 +1,7 @@
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { isTooManyRows } from '../contract/options/max-rows.ts'
 import type { Fault } from '../host/protocol.ts'
-import { isTooManyRows } from '../max-rows.ts'
-import { isPromiseRefusal } from '../module/promises.ts'
+import { isPromiseRefusal } from './adapting/promises.ts'
 
 /** The notice for what a call of the user's code threw. An error that no new instance could mend is thrown again instead. */
 export function faultOf(error: unknown, place: Pick<Fault, 'row' | 'of' | 'call'>): Fault {

@@ -5,15 +5,15 @@
  */
 
 import { GrapevineError } from '../../util/errors.ts'
-import { teamRows } from '../agents/team-rows.ts'
-import { allocateActions, allocateBuffers, allocateMasks, allocateMovers } from '../buffers.ts'
+import { allocateActions, allocateBuffers, allocateMasks, allocateMovers } from '../contract/buffers.ts'
+import { InfoSums } from '../contract/infos/sums.ts'
+import type { Picture } from '../contract/picture.ts'
+import { sizeOf } from '../contract/spaces.ts'
+import { teamRows } from '../contract/team-rows.ts'
+import type { ActionMasks, Environment, ResetOptions, ResetResult, StepResult, TeamRows } from '../contract/types.ts'
 import { closeBroken } from '../host/fault-texts.ts'
 import type { Fault, Notice, Notices, Offer, Reset, Server } from '../host/protocol.ts'
 import { packStates, unpackStates } from '../host/states.ts'
-import { InfoSums } from '../infos/sums.ts'
-import type { Picture } from '../picture.ts'
-import { sizeOf } from '../spaces.ts'
-import type { ActionMasks, Environment, ResetOptions, ResetResult, StepResult, TeamRows } from '../types.ts'
 import { faultOf } from './fault.ts'
 
 export interface Serving {

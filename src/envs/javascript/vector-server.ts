@@ -1,13 +1,13 @@
 /** The server for a user's own `makeVector` (host/protocol.ts). An exception or a bad value in any row is a fault of the whole vector. */
 import { GrapevineError } from '../../util/errors.ts'
-import { allocateActions, allocateBuffers } from '../buffers.ts'
+import { allocateActions, allocateBuffers } from '../contract/buffers.ts'
+import { HOLE, NUMBER_MAX } from '../contract/limits.ts'
+import type { Picture } from '../contract/picture.ts'
+import { holeTest } from '../contract/spans.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { closeBroken } from '../host/fault-texts.ts'
 import type { Fault, Notice, Notices, Offer, Reset, Rows, Server } from '../host/protocol.ts'
-import { HOLE, NUMBER_MAX } from '../limits.ts'
-import { isPromise } from '../module/promises.ts'
-import type { Picture } from '../picture.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { holeTest } from '../wrappers/spans.ts'
+import { isPromise } from './adapting/promises.ts'
 import { faultOf } from './fault.ts'
 
 export class VectorServer implements Server {

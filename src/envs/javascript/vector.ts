@@ -1,6 +1,6 @@
+import type { Environment, VectorEnvironment } from '../contract/types.ts'
 import { inlineChannels } from '../host/inline.ts'
 import { type Supervision, supervisedVector } from '../host/supervisor.ts'
-import type { Environment, VectorEnvironment } from '../types.ts'
 import { InstanceServer, type Serving } from './server.ts'
 
 /** A vector of `count` instances from `make`, in this thread. It is for a caller that wraps the instances of `id` itself. */

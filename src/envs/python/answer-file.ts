@@ -1,5 +1,5 @@
 /**
- * The file and the pipe through which Python workers answer direct steps (bridge/python/grapevine_bridge/answer_file.py). A direct step is
+ * The file and the pipe through which Python workers answer direct steps (python/server/grapevine_bridge/answer_file.py). A direct step is
  * one that the stepping thread (the caller) writes to a worker itself, bypassing the bridge thread that owns the processes. Node cannot
  * wait for several pipes without its event loop. So each worker writes its rows to one file that all workers map into memory, and then a
  * receipt to one pipe that all workers share. Neither has a name in the file system. A lane is the group of environments that one request

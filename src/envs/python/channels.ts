@@ -6,22 +6,22 @@
  */
 
 import { GrapevineError } from '../../util/errors.ts'
-import { offsetsIn, withOpenOffsets } from '../fit/offsets.ts'
+import { besideOthers, hasIndex } from '../contract/options/indexed.ts'
+import { offsetsIn, withOpenOffsets } from '../contract/options/offsets.ts'
 import { closedError } from '../host/fault-texts.ts'
+import { beforeCall, keepOpen } from '../host/life/instances.ts'
+import { CLOSE_TIMEOUT_MS, LEAVE_WATCH_MS } from '../host/life/limits.ts'
+import { claimIndex, moved, openInProcess, releaseIndex } from '../host/life/threads.ts'
 import type { Channel, Channels, Offer, Rows } from '../host/protocol.ts'
 import { Connection, newLink } from '../host/threads/connection.ts'
 import { HOST } from '../host/threads/link.ts'
-import { besideOthers, hasIndex } from '../indexed.ts'
-import { beforeCall, keepOpen } from '../life/instances.ts'
-import { CLOSE_TIMEOUT_MS, LEAVE_WATCH_MS } from '../life/limits.ts'
-import { claimIndex, moved, openInProcess, releaseIndex } from '../life/threads.ts'
 import { DirectSteps } from './direct-steps.ts'
 import { isProcessKept, returnBridgeThread, startBridgeThread } from './life/bridge-thread.ts'
 import { WORKER_GRACE_MS } from './limits.ts'
 import { type BridgePlan, PULSE, rowsOf } from './plan.ts'
 import { actionSpaceOf, observationSpaceOf } from './tasks/form.ts'
 import { DRAWING } from './tasks/options.ts'
-import type { PythonRequests } from './worker.ts'
+import type { PythonRequests, WorkersJob } from './worker.ts'
 
 export class PythonChannels implements Channels<PythonRequests> {
   readonly offer: Offer
@@ -111,7 +111,8 @@ export class PythonChannels implements Channels<PythonRequests> {
     const indices = hasIndex(options.arguments) ? Array.from({ length: count / description.agents }, claimIndex) : []
     const keepsProcess = isProcessKept() && lanes.length === 1 && options.hashSeed === undefined
     const links = lanes.map(() => newLink(control))
-    const thread = startBridgeThread({ plan, indices, keepsProcess, links: links.map(({ far }) => far) })
+    const job: WorkersJob = { plan, indices, keepsProcess, links: links.map(({ far }) => far) }
+    const thread = startBridgeThread(job)
     this.#end = keepOpen(() => {
       const isWell = this.#state !== 'lost' && this.#closeWorkers()
       if (keepsProcess && isWell) returnBridgeThread(thread)

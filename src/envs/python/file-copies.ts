@@ -5,7 +5,7 @@
 import { resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { InstanceUse } from '../../ports/files.ts'
-import { COPIES_FOLDER } from '../role.ts'
+import { COPIES_FOLDER } from '../identity/role.ts'
 
 const SHARED = 'grapevine: folder for copies'
 

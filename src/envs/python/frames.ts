@@ -5,8 +5,8 @@
  */
 
 import { product } from '../../util/shapes.ts'
-import { choicesOf } from '../spaces.ts'
-import type { GoalRewards } from '../types.ts'
+import { choicesOf } from '../contract/spaces.ts'
+import type { GoalRewards } from '../contract/types.ts'
 import { actionSpaceOf, type Form, isTeam } from './tasks/form.ts'
 
 const MAGIC = 0x31425647

@@ -6,14 +6,15 @@
 import { inflateSync } from 'node:zlib'
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { OFFSETS } from '../fit/offsets.ts'
-import { ContentsWatch } from '../module/contents.ts'
-import type { Options } from '../options.ts'
-import { isPettingZooId } from '../pettingzoo-names.ts'
-import { ValueBytesWatch } from '../rehearsal/value-bytes.ts'
-import { gymnasiumId, sourceOf } from '../source.ts'
-import { TRIAL_EPISODES } from '../trials/option.ts'
-import type { EnvironmentSpec } from '../types.ts'
+import { ContentsWatch } from '../contents/contents.ts'
+import { ValueBytesWatch } from '../contents/value-bytes.ts'
+import { OFFSETS } from '../contract/options/offsets.ts'
+import type { Options } from '../contract/options/options.ts'
+import { TRIAL_EPISODES } from '../contract/options/trials.ts'
+import type { HostedSpec } from '../host/spec.ts'
+import { isPettingZooId } from '../identity/pettingzoo-names.ts'
+import { GYMNASIUM_VERSION, taskOf } from '../identity/python-names.ts'
+import { gymnasiumId, sourceOf } from '../identity/source.ts'
 import { PythonChannels } from './channels.ts'
 import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
@@ -21,7 +22,6 @@ import { PythonSingle } from './single.ts'
 import { isGame } from './tasks/atari.ts'
 import { describePadded, isDescribed } from './tasks/description.ts'
 import { type Description, measuredCost, observationSpaceOf } from './tasks/form.ts'
-import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
 
@@ -30,7 +30,7 @@ import { pythonSources } from './tasks/sources.ts'
  * such as `threshold` is read or an environment is created. Python then describes the environment once for each set of options, which
  * blocks the caller for at most the option `startTimeoutMs`. Throws the error `unknown_environment` for a malformed id.
  */
-export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
+export function gymEnvironment(id: string, options: Options): HostedSpec {
   const known = taskOf(id)
   if (known === null)
     throw new GrapevineError(

@@ -49,12 +49,6 @@ export const SHARED_BYTES_MAX = 1_073_741_824
  */
 export const TEXT_BYTES_MAX = 4_194_304
 
-/**
- * If an environment's argument names a file, peers compare the file's digest instead of its path, provided that the file has at most this
- * many bytes. Level and robot files are smaller, and reading this much takes half a second.
- */
-export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
-
 /** The most bytes of a rendered image. An image of 3840 x 2160 pixels takes 24 MiB. */
 export const PICTURE_BYTES_MAX = 33_554_432
 

@@ -3,10 +3,10 @@
  * lives from the first move until the thread ends.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import type { Opponent } from '../types.ts'
+import type { Opponent } from '../contract/types.ts'
+import { wordsOf } from '../identity/python-names.ts'
 import type { BridgePlan } from './plan.ts'
 import { PythonSingle } from './single.ts'
-import { wordsOf } from './tasks/names.ts'
 
 /** One instance for each combination of environment and options. */
 const games = new Map<string, PythonSingle>()

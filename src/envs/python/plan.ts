@@ -6,12 +6,12 @@
 
 import { GrapevineError } from '../../util/errors.ts'
 import { sharedWords } from '../../util/threads/shared.ts'
+import { sizeOf } from '../contract/spaces.ts'
 import { type Rows, shareBounds } from '../host/protocol.ts'
-import { sizeOf } from '../spaces.ts'
+import type { PythonTask } from '../identity/python-names.ts'
 import { HEADER_BYTES, padded, type RowsLayout, rowsLayout } from './frames.ts'
 import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import { actionSpaceOf, type Description, isTeam } from './tasks/form.ts'
-import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 
 /**

@@ -2,18 +2,17 @@
  * A single Python environment, without a time limit and without a supervisor: like one in JavaScript, it throws at a fault. `info` has the
  * action mask and the player to move, if there are any. After a step it also has the metrics that `readInfo` keeps.
  */
-import { blankObservation } from '../agents/team-rows.ts'
-import { episodeOver } from '../builtin/rows.ts'
-import { goalLayout } from '../goals/layout.ts'
-import { rewardFailure } from '../goals/module.ts'
+
+import { goalLayout, rewardFailure } from '../contract/goals.ts'
+import type { Picture } from '../contract/picture.ts'
+import { instanceSeed } from '../contract/seeds.ts'
+import { asRow, checkActions, episodeOver, sizeOf } from '../contract/spaces.ts'
+import { blankObservation } from '../contract/team-rows.ts'
+import type { AgentSteps, BoxSpace, Environment, GoalRewards, ResetOptions, ResetResult, Space, StepResult } from '../contract/types.ts'
 import { faultError } from '../host/fault-texts.ts'
 import { Heard } from '../host/heard.ts'
 import { ask, type Fault, type Rows } from '../host/protocol.ts'
 import { checkSeed } from '../host/vector.ts'
-import type { Picture } from '../picture.ts'
-import { instanceSeed } from '../seeds.ts'
-import { asRow, checkActions, sizeOf } from '../spaces.ts'
-import type { AgentSteps, BoxSpace, Environment, GoalRewards, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
 import { PythonChannels } from './channels.ts'
 import { decodeRewards, goalsFrame } from './frames.ts'
 import type { BridgePlan } from './plan.ts'

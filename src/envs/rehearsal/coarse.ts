@@ -1,11 +1,11 @@
 /**
- * Decides which inputs need an offset (fit/offsets.ts). A rehearsal sees only float32 values, so it takes two plays: the first shows the
+ * Decides which inputs need an offset (contract/options/offsets.ts). A rehearsal sees only float32 values, so it takes two plays: the first shows the
  * inputs that float32 may be too coarse for, and the second subtracts their first values, which reveals what had been rounded away.
  */
 import type { Offsets } from '../../ports/files.ts'
-import { goalLayout } from '../goals/layout.ts'
-import type { BoxSpace } from '../types.ts'
-import { axesOf, spansOf } from '../wrappers/spans.ts'
+import { goalLayout } from '../contract/goals.ts'
+import { axesOf, spansOf } from '../contract/spans.ts'
+import type { BoxSpace } from '../contract/types.ts'
 import type { Level, Levels } from './levels.ts'
 
 /** An input that float32 rounds, and why no offset mends that. */

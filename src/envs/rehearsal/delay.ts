@@ -3,9 +3,9 @@
  * are equal for some steps and differ afterwards, the environment has held that action in a state that no observation shows.
  */
 import { seededRandom } from '../../util/random.ts'
-import { sampleVector } from '../module/sample.ts'
-import type { VectorEnvironment } from '../types.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
+import { sampleVector } from './random-play.ts'
 
 /** The longest delay that is looked for, in steps. */
 const LONGEST_DELAY = 32

@@ -2,9 +2,10 @@
  * Measures where each input of an observation lies during a rehearsal's random steps, and how it moves. An input is an element of a vector
  * part, or a column of a Sequence. Images are left out.
  */
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { presentRows, strideOf } from '../wrappers/columns.ts'
-import { spansOf } from '../wrappers/spans.ts'
+
+import { presentRows, strideOf } from '../contract/columns.ts'
+import { spansOf } from '../contract/spans.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 
 /** A part with more inputs than this counts as an image. */
 const MOST_INPUTS = 16_384

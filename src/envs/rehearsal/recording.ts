@@ -5,17 +5,17 @@
 
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
-import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
-import { BoundsWatch, type Outside } from '../module/bounds.ts'
-import type { Contents } from '../module/content-types.ts'
-import { ContentsWatch, WATCHED_OBSERVATIONS } from '../module/contents.ts'
-import { forMs, type Sample, sampleVector } from '../module/sample.ts'
-import { seedsFrom } from '../seeds.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { openVectors, spansOf } from '../wrappers/spans.ts'
+import { BoundsWatch, type Outside } from '../contents/bounds.ts'
+import { ContentsWatch, WATCHED_OBSERVATIONS } from '../contents/contents.ts'
+import { ValueBytesWatch } from '../contents/value-bytes.ts'
+import type { Contents } from '../contract/content-types.ts'
+import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../contract/limits.ts'
+import { seedsFrom } from '../contract/seeds.ts'
+import { openVectors, spansOf } from '../contract/spans.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { type Levels, LevelWatch } from './levels.ts'
 import { isUndecided } from './narrow.ts'
-import { ValueBytesWatch } from './value-bytes.ts'
+import { forMs, type Sample, sampleVector } from './random-play.ts'
 
 type Actions = Int32Array | Float32Array
 

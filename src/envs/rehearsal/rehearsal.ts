@@ -6,14 +6,14 @@
  * and its plays use that same import for as long as they can. No play has more than two instances, and none has more than the run may have.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import type { UsedFiles } from '../files/used.ts'
-import { OFFSETS } from '../fit/offsets.ts'
-import { PARTS_LEFT_OUT } from '../fit/order.ts'
-import { unplayedText } from '../sample/texts.ts'
-import { type PlayApart, type Recorded, recordSample } from '../sample/trials.ts'
+import { OFFSETS } from '../contract/options/offsets.ts'
+import { PARTS_LEFT_OUT } from '../contract/options/order.ts'
+import type { UsedFiles } from '../contract/used-files.ts'
 import { DELAY_STEPS } from './delay.ts'
 import { type Independence, independenceOf } from './independence.ts'
 import { addedOptions, type Findings } from './plays.ts'
+import { unplayedText } from './sample/texts.ts'
+import { type PlayApart, type Recorded, recordSample } from './sample/trials.ts'
 import type { Rehearsing, Stage } from './stage.ts'
 
 export interface Rehearsal extends Findings, Independence {

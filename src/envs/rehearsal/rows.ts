@@ -3,12 +3,12 @@
  * played if that is cheap, because a sequence such as a queue may grow during the episode.
  */
 import { seededRandom } from '../../util/random.ts'
-import { SURVEY_ROWS_STEPS, SURVEY_STEPS } from '../limits.ts'
-import { defaultMaxRows } from '../max-rows.ts'
-import { type Sampling, sampleVector } from '../module/sample.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { presentRows } from '../wrappers/columns.ts'
-import { spansOf } from '../wrappers/spans.ts'
+import { presentRows } from '../contract/columns.ts'
+import { SURVEY_ROWS_STEPS, SURVEY_STEPS } from '../contract/limits.ts'
+import { defaultMaxRows } from '../contract/options/max-rows.ts'
+import { spansOf } from '../contract/spans.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
+import { type Sampling, sampleVector } from './random-play.ts'
 
 /** Returns the default `maxRows`, and closes `vector`, which must hold one instance. The steps end early if `continues` returns false. */
 export function surveyedMaxRows(

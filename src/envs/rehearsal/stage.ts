@@ -1,8 +1,9 @@
-/** What the rehearsal needs from the place where it runs, and from its caller. platform/node/threads/stage.ts has the stages. */
-import type { UsedFiles } from '../files/used.ts'
-import type { Options } from '../options.ts'
-import type { Play } from '../sample/play.ts'
+/** What the rehearsal needs from the place where it runs, and from its caller. platform/node/preflight/stage.ts has the stages. */
+
+import type { Options } from '../contract/options/options.ts'
+import type { UsedFiles } from '../contract/used-files.ts'
 import type { Alone, Depth, Replay, Replayed } from './plays.ts'
+import type { Play } from './sample/play.ts'
 
 /** Makes the plays for one environment with its options. A play rejects if the environment fails, hangs or ends its thread. */
 export interface Stage {

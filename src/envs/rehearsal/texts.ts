@@ -2,9 +2,9 @@
 
 import { assignment, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { oneInstanceHint } from '../indexed.ts'
+import { oneInstanceHint } from '../contract/options/indexed.ts'
+import { sourceOf } from '../identity/source.ts'
 import { PROCESSES_MAX } from '../python/limits.ts'
-import { sourceOf } from '../source.ts'
 import { OFFSETS_MAX, type Rounded } from './coarse.ts'
 import type { Rehearsal } from './rehearsal.ts'
 

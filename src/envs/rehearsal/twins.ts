@@ -5,13 +5,13 @@
  */
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
-import { allocateActions, allocateBuffers } from '../buffers.ts'
-import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MS, TWINS_MS } from '../limits.ts'
-import { COMPARED_EPISODES, Repeats } from '../module/repeats.ts'
-import { forMs } from '../module/sample.ts'
-import { choicesOf, sampleAction } from '../spaces.ts'
-import type { VectorEnvironment } from '../types.ts'
+import { allocateActions, allocateBuffers } from '../contract/buffers.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MS, TWINS_MS } from '../contract/limits.ts'
+import { choicesOf, sampleAction } from '../contract/spaces.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { unscale } from '../wrappers/task-rewards.ts'
+import { forMs } from './random-play.ts'
+import { COMPARED_EPISODES, Repeats } from './repeats.ts'
 
 /** Whether both halves of `values`, one per instance, are equal. */
 export function halvesAgree(values: Float32Array | Uint8Array): boolean {

@@ -1,11 +1,11 @@
 /** Action wrappers: clipping and rescaling to the bounds of a box, and sticky actions. */
 
 import { GrapevineError } from '../../util/errors.ts'
-import { Pcg64Rows } from '../builtin/pcg64.ts'
-import { type Options, readOptions, refuseOptions, wrongOption } from '../options.ts'
-import { instanceSeed } from '../seeds.ts'
-import { boxSpace, sizeOf, wrongShape } from '../spaces.ts'
-import type { BoxSpace, Space, VectorEnvironment } from '../types.ts'
+import { type Options, readOptions, refuseOptions, wrongOption } from '../contract/options/options.ts'
+import { Pcg64Rows } from '../contract/pcg64.ts'
+import { instanceSeed } from '../contract/seeds.ts'
+import { boxSpace, sizeOf, wrongShape } from '../contract/spaces.ts'
+import type { BoxSpace, Space, VectorEnvironment } from '../contract/types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 
 /** The wrapper clipAction: accepts any action, and clips it to the environment's bounds. */

@@ -2,8 +2,8 @@
  * Clips rewards to +-`limit` (default 1), so that games whose scores differ by thousands are learned with the same settings. [Mnih et al.
  * 2015]
  */
-import { readOptions, requirePositive } from '../options.ts'
-import type { VectorEnvironment } from '../types.ts'
+import { readOptions, requirePositive } from '../contract/options/options.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay } from './layer.ts'
 
 export function clipRewards(inner: VectorEnvironment, options: Readonly<Record<string, unknown>>): Layer {

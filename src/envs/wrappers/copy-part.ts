@@ -1,9 +1,9 @@
 /** The wrapper `copyPart`: appends a copy of one part to the observation, so that a network can read that part in a second way. */
 import { GrapevineError } from '../../util/errors.ts'
-import { type Options, readOptions } from '../options.ts'
-import type { BoxSpace, ObservationPart, VectorEnvironment } from '../types.ts'
+import { type Options, readOptions } from '../contract/options/options.ts'
+import { axesOf, spansOf } from '../contract/spans.ts'
+import type { BoxSpace, ObservationPart, VectorEnvironment } from '../contract/types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
-import { axesOf, spansOf } from './spans.ts'
 
 /**
  * The wrapper's options. `part` is the index of the part to copy, from 0. If `flat` is 1, the copy is a flat vector. Otherwise the copy

@@ -2,10 +2,10 @@
  * The wrapper `criticOnly` marks one part of an observation as an input of the critics alone, and changes no value. A trained policy is the
  * actor without those parts (learn/networks/actor-alone.ts).
  */
-import { type Options, readOptions, wrongOption } from '../options.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { type Options, readOptions, wrongOption } from '../contract/options/options.ts'
+import { type Span, spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay } from './layer.ts'
-import { type Span, spansOf } from './spans.ts'
 
 /**
  * `part` is the index of the part, from 0, and `name` is its name. The part has `size` inputs from `from` on, counted as offsets count them

@@ -2,9 +2,10 @@
  * The wrapper episodeStatistics: records the returns and lengths of the last episodes. It sees the rewards at its own position among the
  * wrappers, so they are raw if it is innermost.
  */
-import { RunningEpisodes } from '../agents/running-episodes.ts'
-import { readOptions, requireCount } from '../options.ts'
-import type { VectorEnvironment } from '../types.ts'
+
+import { readOptions, requireCount } from '../contract/options/options.ts'
+import { RunningEpisodes } from '../contract/running-episodes.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay } from './layer.ts'
 
 export interface EpisodeStatistics {

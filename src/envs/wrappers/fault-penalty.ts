@@ -9,9 +9,9 @@
  * Reported returns contain neither the penalty nor the refund. Instead, a penalised episode is reported with the lowest return of a complete
  * one, or at most 0, so that a policy that crashes early does not seem to have low costs. That also holds in evaluations.
  */
-import { hasFaultMark } from '../infos/fault-mark.ts'
-import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
-import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { hasFaultMark } from '../contract/infos/fault-mark.ts'
+import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../contract/limits.ts'
+import type { VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay, type WrapContext } from './layer.ts'
 
 /** The time over which penalties are paid back, in lengths of the longest episode. A quicker refund would favour an episode's first steps. */

@@ -3,11 +3,11 @@
  * part with convolutions.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { type Options, readOptions } from '../options.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { type Options, readOptions } from '../contract/options/options.ts'
+import { spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
 import { interleave, interleaved, type Planes } from './planes.ts'
-import { spansOf } from './spans.ts'
 
 /**
  * The observation space after the wrapper `grid`. In `options`, `part` counts from 0 and `channelsFirst` is 0 or 1. A `scale` above 0 sets

@@ -4,10 +4,10 @@
  * an image, a HOLE is a fault of the environment, and these functions find it.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { HOLE } from '../limits.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { HOLE } from '../contract/limits.ts'
+import { partNames, partsWithHoles, spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { changingObservations, forEnded, type Layer, overlay, type WrapContext } from './layer.ts'
-import { partNames, partsWithHoles, spansOf } from './spans.ts'
 
 /** Training ends once this many episodes have had holes, if they are more than this share of all episodes. */
 const MOST_SPOILED = { episodes: 5, share: 0.1 }

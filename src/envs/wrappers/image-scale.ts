@@ -1,6 +1,6 @@
 /** The arithmetic of the wrapper `image`, which trained policies repeat. grapevine/_images.py and the ONNX export do the same. */
 import { log } from '../../util/maths.ts'
-import { HOLE, NUMBER_MAX } from '../limits.ts'
+import { HOLE, NUMBER_MAX } from '../contract/limits.ts'
 
 /** A channels-last image of `size` values from index `from` of a flat row. Each list has one number for each channel. */
 export interface ImageScale {

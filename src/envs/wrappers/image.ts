@@ -2,12 +2,12 @@
  * The wrapper `image` makes one part of an observation an image of the shape [height, width, channels], and centres and scales each
  * channel. Frames that the environment has stacked become channels. A new run measures the options (learn/defaults/images.ts).
  */
-import { type Options, readOptions, requireCount, wrongOption } from '../options.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { type Options, readOptions, requireCount, wrongOption } from '../contract/options/options.ts'
+import { spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { type ImageScale, scaleImage } from './image-scale.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
 import { interleave, interleaved, type Planes } from './planes.ts'
-import { spansOf } from './spans.ts'
 
 interface Image {
   readonly space: BoxSpace

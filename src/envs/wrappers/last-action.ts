@@ -3,9 +3,9 @@
  * The wrapper frameStack makes a history of that part. It must lie inside the wrappers that rescale actions, where actions have the
  * environment's units.
  */
-import { type Options, refuseOptions } from '../options.ts'
-import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, ObservationPart, Space, VectorEnvironment } from '../types.ts'
+import { type Options, refuseOptions } from '../contract/options/options.ts'
+import { sizeOf } from '../contract/spaces.ts'
+import type { BoxSpace, ObservationPart, Space, VectorEnvironment } from '../contract/types.ts'
 import { type ActionRow, actionRowSize, writeActionRow } from './action-row.ts'
 import { actionBounds, readBounds } from './actions.ts'
 import { type Layer, overlay } from './layer.ts'

@@ -4,8 +4,8 @@
  */
 
 import { joined } from '../../util/bytes.ts'
-import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../memory.ts'
-import type { VectorBuffers, VectorEnvironment, Warn } from '../types.ts'
+import { checkStateLength, packArrays, type StateArray, unpackArrays } from '../contract/memory.ts'
+import type { VectorBuffers, VectorEnvironment, Warn } from '../contract/types.ts'
 import type { RunningMoments } from './moments.ts'
 import type { ValueNormaliser } from './values/normaliser.ts'
 

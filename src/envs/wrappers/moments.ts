@@ -3,7 +3,7 @@
  * peer's own samples and those of other peers are kept apart, so that neither is ever counted twice.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import type { StateArray } from '../memory.ts'
+import type { StateArray } from '../contract/memory.ts'
 
 /** `count` samples of `mean.length` values each; `m2` is the sum of squared deviations. */
 export interface Moments {

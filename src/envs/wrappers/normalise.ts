@@ -3,13 +3,14 @@
  * both matter for continuous control). The statistics are saved and shared with the network's parameters, because a policy is useless
  * without those it was trained with.
  */
-import { type Options, readOptions, requirePositive, wrongOption } from '../options.ts'
-import { sizeOf } from '../spaces.ts'
-import type { VectorEnvironment } from '../types.ts'
-import { isConstant, presentRows, resolveColumns, sampleSize, strideOf, writeSums } from './columns.ts'
+
+import { isConstant, presentRows, resolveColumns, sampleSize, strideOf, writeSums } from '../contract/columns.ts'
+import { type Options, readOptions, requirePositive, wrongOption } from '../contract/options/options.ts'
+import { sizeOf } from '../contract/spaces.ts'
+import { normalisedSpans } from '../contract/spans.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { changingObservations, forEnded, type Layer, overlay, type Scaling, type WrapContext } from './layer.ts'
 import { RunningMoments } from './moments.ts'
-import { normalisedSpans } from './spans.ts'
 
 /**
  * The largest magnitude of the mean return after scaling, if normaliseRewards has the option `deferred`. Returns that hardly vary would

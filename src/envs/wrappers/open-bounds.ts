@@ -1,8 +1,8 @@
 /** The wrapper openBounds, for an observation part whose declared bounds say nothing about the scale of its values. */
-import { type Options, readOptions, wrongOption } from '../options.ts'
-import type { VectorEnvironment } from '../types.ts'
+import { type Options, readOptions, wrongOption } from '../contract/options/options.ts'
+import { spansOf } from '../contract/spans.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay } from './layer.ts'
-import { spansOf } from './spans.ts'
 
 /** Declares the vector `part` (default 0) unbounded, so that normaliseObservations covers it. No value changes. */
 export function openBounds(inner: VectorEnvironment, options: Options): Layer {

@@ -2,12 +2,12 @@
  * The wrapper screenOutliers. In training, a reward or observation element that lies far outside all earlier values is replaced before any
  * statistic, replay buffer or network sees it (ranges.ts). Images are not screened, and the rows of a table share the range of each column.
  */
-import { packArrays, unpackArrays } from '../memory.ts'
-import { refuseOptions } from '../options.ts'
-import type { VectorEnvironment } from '../types.ts'
+import { packArrays, unpackArrays } from '../contract/memory.ts'
+import { refuseOptions } from '../contract/options/options.ts'
+import { elementText, spansOf } from '../contract/spans.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { changingObservations, type Layer, overlay, type Screen, type WrapContext } from './layer.ts'
 import { Ranges, rangesOf, type ScreenClock } from './ranges.ts'
-import { elementText, spansOf } from './spans.ts'
 
 /** An observation part with more elements than this counts as an image, and is not screened. */
 const MAX_SCREENED_VALUES = 1_024

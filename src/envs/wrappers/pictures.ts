@@ -2,11 +2,11 @@
  * The wrapper scalePictures: scales images from their bounds, usually 0 to 255, to [0, 1]. Other parts of the observation are unchanged.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
-import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { readOptions } from '../contract/options/options.ts'
+import { sizeOf } from '../contract/spaces.ts'
+import { type Span, spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { changingObservations, type Layer, overlay } from './layer.ts'
-import { type Span, spansOf } from './spans.ts'
 
 /** An image's position in a flat row, and its lowest and highest possible value. */
 export interface Brightness extends Pick<Span, 'from' | 'size'> {

@@ -2,10 +2,11 @@
  * Decides which values are outliers. Distances are measured in ranges, where a range is the largest minus the smallest accepted value.
  * Outliers that keep recurring are real, like a jackpot or a crash penalty, and then pass unchanged.
  */
-import type { StateArray } from '../memory.ts'
-import { presentRows, strideOf } from './columns.ts'
+
+import { presentRows, strideOf } from '../contract/columns.ts'
+import type { StateArray } from '../contract/memory.ts'
+import type { Span } from '../contract/spans.ts'
 import { HELD } from './layer.ts'
-import type { Span } from './spans.ts'
 
 /**
  * A value that lies more than `ranges` times the accepted range's width outside that range is an outlier, and is clipped to `kept` widths

@@ -3,12 +3,12 @@
  * layers to every row, and by default the rows share their normalisation statistics.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { readOptions } from '../options.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { readOptions } from '../contract/options/options.ts'
+import { axesOf, spansOf } from '../contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { rearranged } from './grid.ts'
 import type { Layer } from './layer.ts'
 import { interleaved, type Planes } from './planes.ts'
-import { axesOf, spansOf } from './spans.ts'
 
 /**
  * The observation space after the wrapper `table`. In `options`, `part` is the index of the part, from 0. If `byElement` is 1, each element

@@ -2,7 +2,7 @@
  * Reports a task's own rewards where wrappers inside the environment, such as Gymnasium's NormalizeReward, scale them for learning. The
  * learner still gets the scaled rewards.
  */
-import type { VectorEnvironment } from '../types.ts'
+import type { VectorEnvironment } from '../contract/types.ts'
 import { type Layer, overlay, type WrapContext } from './layer.ts'
 
 /** Replaces those of the last step's `rewards` that a wrapper inside `environment` has scaled. */

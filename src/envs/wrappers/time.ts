@@ -1,13 +1,13 @@
 /** The wrappers timeLimit and frameStack, which keep state across steps. */
 import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { wasIdle } from '../agents/team-rows.ts'
-import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
-import { type Options, readOptions, requireCount, wrongOption } from '../options.ts'
-import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, ObservationPart, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { OBSERVATION_NUMBERS_MAX } from '../contract/limits.ts'
+import { type Options, readOptions, requireCount, wrongOption } from '../contract/options/options.ts'
+import { sizeOf } from '../contract/spaces.ts'
+import { isActorCamera, partNames, spansOf } from '../contract/spans.ts'
+import { wasIdle } from '../contract/team-rows.ts'
+import type { BoxSpace, ObservationPart, VectorBuffers, VectorEnvironment } from '../contract/types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
-import { isActorCamera, partNames, spansOf } from './spans.ts'
 import { pushFrame, type StackedRun, stackedWidth } from './stacking.ts'
 
 /**

@@ -2,7 +2,7 @@
  * Plays and resumes the runs that release 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
  * environments now give every image channels-last, so the image is transposed back for such a network.
  */
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { rearranged } from './grid.ts'
 import type { Training } from './layer.ts'
 import { interleaved } from './planes.ts'

@@ -7,7 +7,7 @@
 
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
-import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import type { BoxSpace, VectorEnvironment } from '../contract/types.ts'
 import { boundActions, clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'

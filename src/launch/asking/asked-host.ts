@@ -2,11 +2,12 @@
  * One host (a machine on which `--hosts` started peers of a run). `known` is what the local data folder has stored about the host, and the
  * methods update it over a `Link`, which is the connection to that host. The methods pass on the errors of the link and the storage.
  */
-import { systemClock } from '../../platform/node/clock.ts'
+
 import { type HostPeer, type HostStatus, hasEnded } from '../../ports/hosts.ts'
 import type { HeldLedger } from '../../ports/ledger.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { givenBackName, hostLedgerName, hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { ledgerText, readLedger } from '../../wire/ledger/encoding.ts'
 import { EMPTY_LEDGER, merged } from '../../wire/ledger/merge.ts'
 import type { Link } from '../ssh.ts'

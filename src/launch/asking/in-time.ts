@@ -1,7 +1,7 @@
 /**
  * Rejects if a host's answer takes more than `ms`. ssh notices a dead connection only after half a minute, and never notices a stuck disk.
  */
-import { systemClock } from '../../platform/node/clock.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { hostFailure } from '../channel.ts'
 
 export function inTime<T>(answer: Promise<T>, ms: number): Promise<T> {

@@ -5,9 +5,9 @@
 
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { readOutcome } from '../../envs/host/notes.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
-import { readOutcome } from '../../platform/node/notes.ts'
 import { rescueOf } from '../../platform/node/rescue.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostPeer } from '../../ports/hosts.ts'

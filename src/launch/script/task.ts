@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { SkippedFolders } from '../../envs/files/counted.ts'
+import { SkippedFolders } from '../../envs/identity/files/counted.ts'
 import { defaultPython } from '../../envs/python/command.ts'
 import type { ProgramScript } from '../../ports/program.ts'
 import { isLocal } from '../../settings/machines/hosts.ts'

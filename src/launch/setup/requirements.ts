@@ -6,7 +6,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname, isAbsolute, relative, resolve } from 'node:path'
-import { SkippedFolders } from '../../envs/files/counted.ts'
+import { SkippedFolders } from '../../envs/identity/files/counted.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import { caller, flag, inTypeScript } from '../../util/advice.ts'
 import { messageOf, usageError } from '../../util/errors.ts'

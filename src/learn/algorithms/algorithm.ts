@@ -8,7 +8,7 @@
  */
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
-import type { Warn } from '../../envs/types.ts'
+import type { Warn } from '../../envs/contract/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'

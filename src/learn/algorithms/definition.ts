@@ -4,7 +4,7 @@
  */
 
 import type { OptimiserSpec } from '../../engines/engine.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { ConsensusLevels } from '../../ports/learner.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'

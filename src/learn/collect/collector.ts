@@ -11,12 +11,12 @@
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
-import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
-import { writeGoalInfo } from '../../envs/goals/infos.ts'
-import { readInfo } from '../../envs/infos/read.ts'
-import { drawSeed } from '../../envs/seeds.ts'
-import { sizeOf } from '../../envs/spaces.ts'
-import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
+import { readInfo } from '../../envs/contract/infos/read.ts'
+import type { FinalInfo } from '../../envs/contract/running-episodes.ts'
+import { drawSeed } from '../../envs/contract/seeds.ts'
+import { sizeOf } from '../../envs/contract/spaces.ts'
+import type { Movers, TeamStep, VectorBuffers } from '../../envs/contract/types.ts'
+import { writeGoalInfo } from '../../envs/javascript/adapting/goal-infos.ts'
 import type { FaultAccount, Screen } from '../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'

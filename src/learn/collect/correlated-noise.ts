@@ -7,7 +7,7 @@
  * Each step's noise stays standard normal, and the losses treat it as independent. That biases an on-policy gradient, as gSDE does.
  * [Hollenstein et al. 2024, "Colored Noise in PPO", arXiv 2312.11091]
  */
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import { numberField, type StateFields } from '../state.ts'
 
 interface Settings {

@@ -3,8 +3,8 @@
  * are then numbered one after the other. It may also replace its vector by one of another size, which keeps the normalisers' statistics.
  */
 
+import type { FaultTeller, VectorEnvironment } from '../../envs/contract/types.ts'
 import type { Outage } from '../../envs/host/outage/outage.ts'
-import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'

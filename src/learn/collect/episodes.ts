@@ -4,9 +4,9 @@
  * agent's row counts as a step. Nothing is allocated per step.
  */
 
-import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
-import { InfoTable, lastValuesBytes } from '../../envs/infos/table.ts'
-import type { TeamStep } from '../../envs/types.ts'
+import { InfoTable, lastValuesBytes } from '../../envs/contract/infos/table.ts'
+import { type FinalInfo, RunningEpisodes } from '../../envs/contract/running-episodes.ts'
+import type { TeamStep } from '../../envs/contract/types.ts'
 import type { Bound, EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { LearnerState } from '../../ports/replica.ts'

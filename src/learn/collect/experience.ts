@@ -5,9 +5,9 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
-import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
-import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
-import type { BoxSpace, TeamStep, VectorBuffers } from '../../envs/types.ts'
+import type { FinalInfo } from '../../envs/contract/running-episodes.ts'
+import type { BoxSpace, TeamStep, VectorBuffers } from '../../envs/contract/types.ts'
+import { MAX_GOAL_INFO_BYTES } from '../../envs/javascript/adapting/goal-infos.ts'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { Actions } from '../networks/heads/head.ts'

@@ -3,9 +3,9 @@
  * because a simulator may have only one port or one world.
  */
 
-import { hasIndex } from '../../envs/indexed.ts'
+import { hasIndex } from '../../envs/contract/options/indexed.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 
 /**

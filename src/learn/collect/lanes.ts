@@ -2,7 +2,7 @@
  * Turns each lane (adjacent rows of a vector environment that one worker steps together) into a wrapped vector, so that the collector can
  * step it at its own pace. Wrappers keep their per-row state in the lane; normalisers update the statistics of the whole vector.
  */
-import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
+import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/contract/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 
 export interface Split {

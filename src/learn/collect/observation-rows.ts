@@ -4,8 +4,8 @@
  */
 
 import type { CodedRows, EngineNetwork, StoredObservations } from '../../engines/engine.ts'
-import type { BoxSpace } from '../../envs/types.ts'
-import { isCamera } from '../../envs/wrappers/spans.ts'
+import { isCamera } from '../../envs/contract/spans.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import { FrameStore } from '../frames/store.ts'
 
 /** Smaller observations stay floats, because decoding them would take a noticeable part of the time that their network takes. */

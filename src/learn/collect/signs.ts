@@ -3,7 +3,7 @@
  * not affect training, and are not saved in checkpoints.
  */
 
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { LearningSigns } from '../../ports/learner.ts'
 import { Recorder } from './recorder.ts'
 

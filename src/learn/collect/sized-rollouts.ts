@@ -5,7 +5,7 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
-import { drawSeed } from '../../envs/seeds.ts'
+import { drawSeed } from '../../envs/contract/seeds.ts'
 import { fragmentWith, type IterationSizes, steppedEnvironments } from '../sizes/sizes.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'

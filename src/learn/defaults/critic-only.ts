@@ -1,11 +1,12 @@
 /** Plans the setting `criticOnly`, which names the parts of an observation that only the critics read (asymmetric actor-critic). */
-import { describedVector } from '../../envs/fit/described.ts'
-import { sourceOf } from '../../envs/source.ts'
-import { withoutTrials } from '../../envs/trials/option.ts'
-import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
+
+import { withoutTrials } from '../../envs/contract/options/trials.ts'
+import { isNameOf, openVectors, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/contract/types.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
+import { describedVector } from '../../envs/rehearsal/fit/described.ts'
 import { actorSpans, criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { isNameOf, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'

@@ -3,7 +3,7 @@
  * and only the wrappers that Stable-Baselines3 would apply. Nothing here reads a preset or the adaptive defaults. A hyperparameter keeps
  * Grapevine's default unless the `sb3` field of the algorithm's definition names it.
  */
-import type { BoxSpace } from '../../envs/types.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { Activation, LayerSpec } from '../../ports/model.ts'

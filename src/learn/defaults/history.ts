@@ -1,8 +1,8 @@
 /** Plans the history that a new run's policy sees: the frames of each part of the observation, and its last actions. */
-import { goalLayout } from '../../envs/goals/layout.ts'
-import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
+import { goalLayout } from '../../envs/contract/goals.ts'
+import { axesOf, isActorCamera, isCamera, isNameOf, partNames, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/contract/types.ts'
 import { boundsWithin, type Reach } from '../../envs/wrappers/actions.ts'
-import { axesOf, isActorCamera, isCamera, isNameOf, partNames, spansOf } from '../../envs/wrappers/spans.ts'
 import { stackedWidth } from '../../envs/wrappers/stacking.ts'
 import { framesOfParts, stackedRuns } from '../../envs/wrappers/time.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'

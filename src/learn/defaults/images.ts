@@ -2,13 +2,14 @@
  * Decides which parts of an observation are images, and with which axes and scale, from their spaces and their measured values. The
  * remaining parts are tables, grids or vectors (shapes.ts). These pure functions never read the environment's name.
  */
-import { BYTE_MAX, GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
-import type { Glimpse, Pixels } from '../../envs/module/content-types.ts'
-import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes } from '../../envs/module/pixels.ts'
+
+import { FRAME_CHANNELS_MAX, type ImageAxes, imageAxes } from '../../envs/contents/pixels.ts'
+import type { Glimpse, Pixels } from '../../envs/contract/content-types.ts'
+import { BYTE_MAX, GRID_SIDE_MAX, NORMALISER_VALUES_MAX, PICTURE_SIDE_MIN } from '../../envs/contract/limits.ts'
+import { axesOf, isActorCamera, partNames, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
 import { unmendedParts } from '../../envs/wrappers/holes.ts'
-import { axesOf, isActorCamera, partNames, spansOf } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -2,10 +2,11 @@
  * Puts the critics' own vectors back beside an exported actor that reads tables, which inherited-inputs.ts cannot match by name. This is the
  * inverse of learn/networks/actor-alone.ts, so the actor's other parts must be those of training.
  */
-import { describedVector } from '../../envs/fit/described.ts'
-import { probeSpaces } from '../../envs/fit/spaces.ts'
+
+import { normalisedSpans, spansOf } from '../../envs/contract/spans.ts'
+import { describedVector } from '../../envs/rehearsal/fit/described.ts'
+import { probeSpaces } from '../../envs/rehearsal/fit/spaces.ts'
 import { criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
-import { normalisedSpans, spansOf } from '../../envs/wrappers/spans.ts'
 import { normalisersByWrapper, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import { actorSpaces } from '../networks/actor-alone.ts'

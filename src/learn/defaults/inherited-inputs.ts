@@ -4,16 +4,16 @@
  * The result looks as if it had been trained on the new observation, and inherited.ts takes it from there.
  */
 
-import { describedVector } from '../../envs/fit/described.ts'
-import { probeSpaces } from '../../envs/fit/spaces.ts'
-import { sourceOf } from '../../envs/source.ts'
-import { hasTrials } from '../../envs/trials/option.ts'
-import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
+import { hasTrials } from '../../envs/contract/options/trials.ts'
+import { normalisedSpans, openVectors, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/contract/types.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
+import { describedVector } from '../../envs/rehearsal/fit/described.ts'
+import { probeSpaces } from '../../envs/rehearsal/fit/spaces.ts'
 import { UNBOUNDED } from '../../envs/wrappers/actions.ts'
 import { criticOnlyParts } from '../../envs/wrappers/critic-only.ts'
 import { type Moments, noMoments } from '../../envs/wrappers/moments.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { normalisersByWrapper, type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { Offsets, StatedSpaces } from '../../ports/files.ts'
 import type { Architecture, InitialWeights } from '../../ports/tensors.ts'

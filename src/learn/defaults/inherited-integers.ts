@@ -1,5 +1,5 @@
 /** Keeps the meaning of integer actions when a new run starts from a policy whose integer Box actions had other bounds. */
-import { countsOf } from '../../envs/fit/integers.ts'
+import { countsOf } from '../../envs/contract/options/integers.ts'
 import type { IntegerPart } from '../../ports/files.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 

@@ -3,10 +3,10 @@
  * environment's units. An input that was constant in the earlier training starts with zero weights.
  */
 import { CRITIC_SLICES } from '../../engines/layout/layout.ts'
-import { statedBounds, withinBounds } from '../../envs/fit/bounds.ts'
-import type { Space } from '../../envs/types.ts'
+import { isConstant } from '../../envs/contract/columns.ts'
+import type { Space } from '../../envs/contract/types.ts'
+import { statedBounds, withinBounds } from '../../envs/rehearsal/fit/bounds.ts'
 import { type ActionBounds, actionBounds, narrowed, type Reach, reachOfAction } from '../../envs/wrappers/actions.ts'
-import { isConstant } from '../../envs/wrappers/columns.ts'
 import { normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { StatedSpaces } from '../../ports/files.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -15,7 +15,7 @@ import { log } from '../../util/maths.ts'
 
 /**
  * An action's standard deviation is reset to its initial value if the action's useful range has grown by more than this factor. The ranges
- * that are tried at start-up (envs/module/reach.ts) differ by factors of three.
+ * that are tried at start-up (envs/rehearsal/reach.ts) differ by factors of three.
  */
 const WIDER_TIMES = 2
 

@@ -2,7 +2,7 @@
  * The wrappers, layers and normalisers that a new run inherits from the policy that it starts from, so that the weights compute the same
  * function. The user's choices take precedence.
  */
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import { emptyNormalisers, normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'

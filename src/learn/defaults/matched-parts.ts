@@ -2,8 +2,9 @@
  * Matches the parts of an observation, by name, with those that a policy was trained on. It also rebuilds the flat space of that training,
  * because a stored policy states only the names and shapes of its parts.
  */
-import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
-import { spansOf } from '../../envs/wrappers/spans.ts'
+
+import { spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, ObservationPart } from '../../envs/contract/types.ts'
 import type { SpacePart } from '../../ports/files.ts'
 import { product } from '../../util/shapes.ts'
 

@@ -1,5 +1,5 @@
 /** A run's wrappers with the normalisers that its creator chose, as with Stable-Baselines3's VecNormalize. */
-import type { BoxSpace } from '../../envs/types.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { assignedName } from '../../util/advice.ts'

@@ -2,7 +2,7 @@
  * Decides whether a new run without a tuned preset collects its next rollout during the update (`policyLag` 1), and refuses that setting in
  * a run that cannot have it.
  */
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { assignment, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 

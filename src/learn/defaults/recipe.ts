@@ -3,9 +3,9 @@
  * functions are pure, and never read the environment's name. `npm run bench -- ablation` measures how much each rule helps.
  */
 
-import { choicesOf } from '../../envs/spaces.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
-import { isCamera } from '../../envs/wrappers/spans.ts'
+import { choicesOf } from '../../envs/contract/spaces.ts'
+import { isCamera } from '../../envs/contract/spans.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { log, pow } from '../../util/maths.ts'

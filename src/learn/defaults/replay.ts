@@ -1,7 +1,7 @@
 /** Fits the general presets of SAC and Ape-X to a run. */
 
-import type { VectorEnvironment } from '../../envs/types.ts'
-import { isCamera } from '../../envs/wrappers/spans.ts'
+import { isCamera } from '../../envs/contract/spans.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'

@@ -3,11 +3,10 @@
  * environment's name.
  */
 import { MAX_NETWORK_PARTS } from '../../engines/layout/limits.ts'
-import { BYTE_MAX, GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
-import type { Contents } from '../../envs/module/content-types.ts'
-import { imageShape } from '../../envs/module/observing.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
-import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
+import type { Contents } from '../../envs/contract/content-types.ts'
+import { BYTE_MAX, GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/contract/limits.ts'
+import { axesOf, imageShape, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'

@@ -1,5 +1,5 @@
 /** Says where SAC is worth a try in place of PPO's general defaults. It is not the default there, because it fails on more tasks. */
-import { statedBounds } from '../../envs/fit/bounds.ts'
+import { statedBounds } from '../../envs/rehearsal/fit/bounds.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { SAMPLE_EFFICIENT_ALGORITHM } from '../algorithms/registry.ts'

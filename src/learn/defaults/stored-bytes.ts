@@ -1,7 +1,7 @@
 /** The memory that one stored observation of a new run takes, and the replay buffer that follows from it. */
-import { BYTE_MAX } from '../../envs/limits.ts'
-import type { BoxSpace } from '../../envs/types.ts'
-import { isCamera, normalisedSpans, spansOf } from '../../envs/wrappers/spans.ts'
+import { BYTE_MAX } from '../../envs/contract/limits.ts'
+import { isCamera, normalisedSpans, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { type PlanarPart, storeBytes } from '../frames/layout.ts'

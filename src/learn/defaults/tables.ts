@@ -1,6 +1,6 @@
 /** Decides whether a new run reads tables row by row, and checks the user's `observationLayout` against the planned network. */
 
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { assignment, flag } from '../../util/advice.ts'

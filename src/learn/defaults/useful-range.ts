@@ -1,5 +1,5 @@
-/** Gives SAC's network the useful range of wide continuous actions that the rehearsal has found (envs/module/reach.ts). */
-import type { VectorEnvironment } from '../../envs/types.ts'
+/** Gives SAC's network the useful range of wide continuous actions that the rehearsal has found (envs/rehearsal/reach.ts). */
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import { actionBounds, narrowed, type Reach } from '../../envs/wrappers/actions.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'

@@ -1,12 +1,13 @@
 /** Chooses the wrappers of a new run from its preset or its spaces, the policy that it starts from, and the creator's choices. */
-import { NORMALISER_VALUES_MAX } from '../../envs/limits.ts'
-import { isFar } from '../../envs/module/bounds.ts'
+
+import { isFar } from '../../envs/contents/bounds.ts'
+import { sampleSize } from '../../envs/contract/columns.ts'
+import { NORMALISER_VALUES_MAX } from '../../envs/contract/limits.ts'
+import { normalisedSpans, openVectors, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/contract/types.ts'
 import { isAtari } from '../../envs/python/tasks/atari.ts'
-import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
-import { sampleSize } from '../../envs/wrappers/columns.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Architecture } from '../../ports/tensors.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { Memory } from '../../engines/engine.ts'
-import { allocateActions } from '../../envs/buffers.ts'
-import type { Space } from '../../envs/types.ts'
+import { allocateActions } from '../../envs/contract/buffers.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { SeededRandom } from '../../util/random.ts'

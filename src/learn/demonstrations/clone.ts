@@ -4,7 +4,7 @@
  * as jobs, are reordered (items.ts). The final fit uses all episodes. The same seed gives bit-identical results.
  */
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Replica } from '../../ports/replica.ts'

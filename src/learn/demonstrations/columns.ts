@@ -1,7 +1,7 @@
 /** Pure functions that say which arrays of a demonstration file hold the observations and actions, and how each maps to our flat rows. */
-import { CHOICES_MAX } from '../../envs/fit/integers.ts'
-import { sizeOf } from '../../envs/spaces.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
+import { CHOICES_MAX } from '../../envs/contract/options/integers.ts'
+import { sizeOf } from '../../envs/contract/spaces.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import { product } from '../../util/shapes.ts'
 
 export interface Column {

@@ -1,8 +1,9 @@
 /** Demonstrations that lack the parts which only the critics read, as recordings of a real robot do. The actor can be cloned from them. */
-import type { BoxSpace } from '../../envs/types.ts'
+
+import { spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import { UNBOUNDED } from '../../envs/wrappers/actions.ts'
 import type { CriticOnlyPart } from '../../envs/wrappers/critic-only.ts'
-import { spansOf } from '../../envs/wrappers/spans.ts'
 import type { Demonstration, NamedArrays } from '../../ports/demonstrations.ts'
 import { FileArrays } from './named-arrays.ts'
 import type { Spaces } from './read.ts'

@@ -3,8 +3,8 @@
  * each item, their order may not matter, so one episode stands for many. This module guesses the item layouts that the spaces allow.
  * clone.ts keeps a guess only if it predicts held-out episodes better.
  */
-import { sizeOf } from '../../envs/spaces.ts'
-import { spansOf } from '../../envs/wrappers/spans.ts'
+import { sizeOf } from '../../envs/contract/spaces.ts'
+import { spansOf } from '../../envs/contract/spans.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { Spaces } from './read.ts'

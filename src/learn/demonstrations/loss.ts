@@ -3,7 +3,7 @@
  * policy's outputs.
  */
 import type { EngineNetwork } from '../../engines/engine.ts'
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import { tanh } from '../../util/maths.ts'
 import { CategoricalHead } from '../networks/heads/categorical.ts'
 import type { Outputs } from '../networks/heads/head.ts'

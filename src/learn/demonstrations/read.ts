@@ -3,13 +3,13 @@
  * the episode and step, both counted from 0, and their messages continue "Cannot learn from ...: ".
  */
 
-import { isClipped } from '../../envs/fit/bounds.ts'
-import { subtractOffsets } from '../../envs/fit/offsets.ts'
-import { HOLE, NUMBER_MAX } from '../../envs/limits.ts'
-import { MAX_ROWS, roomFor } from '../../envs/max-rows.ts'
-import { choicesOf, sizeOf } from '../../envs/spaces.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
-import { holeTest, sequencesIn } from '../../envs/wrappers/spans.ts'
+import { HOLE, NUMBER_MAX } from '../../envs/contract/limits.ts'
+import { MAX_ROWS, roomFor } from '../../envs/contract/options/max-rows.ts'
+import { subtractOffsets } from '../../envs/contract/options/offsets.ts'
+import { choicesOf, sizeOf } from '../../envs/contract/spaces.ts'
+import { holeTest, sequencesIn } from '../../envs/contract/spans.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
+import { isClipped } from '../../envs/rehearsal/fit/bounds.ts'
 import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import type { Offsets } from '../../ports/files.ts'
 import type { StoredSpaces } from '../../ports/policy.ts'

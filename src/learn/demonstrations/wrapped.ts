@@ -1,8 +1,8 @@
 /** Plays demonstrated episodes back through the run's wrappers, so that they look as a learner would have seen them. */
 
-import { allocateActions, allocateBuffers } from '../../envs/buffers.ts'
-import { sizeOf } from '../../envs/spaces.ts'
-import type { Space, VectorEnvironment } from '../../envs/types.ts'
+import { allocateActions, allocateBuffers } from '../../envs/contract/buffers.ts'
+import { sizeOf } from '../../envs/contract/spaces.ts'
+import type { Space, VectorEnvironment } from '../../envs/contract/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'

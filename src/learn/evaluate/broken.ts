@@ -1,5 +1,5 @@
 /** What becomes of an episode that a fault of the environment has ended. It is never left out, because the policy may cause the faults. */
-import type { FaultFacts, FaultTeller } from '../../envs/types.ts'
+import type { FaultFacts, FaultTeller } from '../../envs/contract/types.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 

@@ -1,6 +1,6 @@
 /** The open instances ("copies") of an evaluation, with the runner that steps them. */
 import type { Engine } from '../../engines/engine.ts'
-import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
+import type { EpisodeEnd } from '../../envs/contract/running-episodes.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { EpisodeRunner } from './episode-runner.ts'
 import type { PlayedVector } from './match.ts'

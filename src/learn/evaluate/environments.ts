@@ -1,8 +1,8 @@
 /** The environments in which a learner's policy is evaluated. */
 
-import { usedFor } from '../../envs/role.ts'
-import { sourceOf } from '../../envs/source.ts'
-import type { FaultTeller } from '../../envs/types.ts'
+import type { FaultTeller } from '../../envs/contract/types.ts'
+import { usedFor } from '../../envs/identity/role.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { instancesWithin, trainedInstances, withAllAgents } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'

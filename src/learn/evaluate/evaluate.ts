@@ -10,8 +10,8 @@
  */
 
 import type { Engine } from '../../engines/engine.ts'
-import { refusal } from '../../envs/grants.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { refusal } from '../../envs/host/grants.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { EvaluatorFacts, Seeding } from '../../ports/evaluator.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { digestOf } from '../../util/digest.ts'

@@ -1,8 +1,8 @@
 /** The result of an evaluation, as a pure function of its episodes. */
 
-import { SUCCESS } from '../../envs/infos/read.ts'
-import { InfoTable } from '../../envs/infos/table.ts'
-import { Repeats } from '../../envs/module/repeats.ts'
+import { SUCCESS } from '../../envs/contract/infos/read.ts'
+import { InfoTable } from '../../envs/contract/infos/table.ts'
+import { Repeats } from '../../envs/rehearsal/repeats.ts'
 import type { EvaluationWarning, Outcome } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { PlayedEpisodes } from '../../ports/played-episodes.ts'

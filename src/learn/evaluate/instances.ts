@@ -1,19 +1,19 @@
 /** Creates the instances in which an evaluation plays. */
 
-import { describedVector } from '../../envs/fit/described.ts'
+import { RESTS } from '../../envs/contract/options/internal.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { hasTrials } from '../../envs/contract/options/trials.ts'
+import type { FaultTeller, VectorEnvironment } from '../../envs/contract/types.ts'
+import { RULE, ruleError, ruleParts } from '../../envs/identity/rule.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { vectorOfSingles } from '../../envs/javascript/vector.ts'
-import type { Options } from '../../envs/options.ts'
+import { isOwnVector, makeInstances, type Placed } from '../../envs/placement.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../envs/registry.ts'
-import { isOwnVector, makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
-import { RULE, ruleError, ruleParts } from '../../envs/rules/option.ts'
-import { RESTS } from '../../envs/singles/resting.ts'
-import { sourceOf } from '../../envs/source.ts'
-import { hasTrials } from '../../envs/trials/option.ts'
-import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
+import { describedVector } from '../../envs/rehearsal/fit/described.ts'
 import { Faults } from './broken.ts'
 
 export interface EvaluatedVector extends VectorEnvironment {
-  /** True if an instance whose episode has ended waits for the caller's reset (envs/singles/resting.ts). */
+  /** True if an instance whose episode has ended waits for the caller's reset (envs/javascript/wrappers/resting.ts). */
   readonly rests?: boolean | undefined
   /** The faults after which an instance was made anew. */
   readonly faults?: Faults | undefined

@@ -3,7 +3,7 @@
  * process that really waits looks the same until its wait ends. So the first loops of an evaluation are followed far longer than the
  * others, and every wait that has ended lengthens the patience. A loop that earns is never stuck, because it may be the best behaviour.
  */
-import { hashed } from '../../envs/module/repeats.ts'
+import { hashed } from '../../envs/rehearsal/repeats.ts'
 
 /** Episodes are watched from this step on, so that short ones cost nothing. */
 export const WATCHED_FROM_STEP = 100

@@ -4,12 +4,12 @@
  * and has one random stream per row.
  */
 
-import { allocateActions } from '../../envs/buffers.ts'
-import { hasFaultMark } from '../../envs/infos/fault-mark.ts'
-import { hashed } from '../../envs/module/repeats.ts'
+import { allocateActions } from '../../envs/contract/buffers.ts'
+import { hasFaultMark } from '../../envs/contract/infos/fault-mark.ts'
+import { choicesOf, sizeOf } from '../../envs/contract/spaces.ts'
+import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/contract/types.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { choicesOf, sizeOf } from '../../envs/spaces.ts'
-import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
+import { hashed } from '../../envs/rehearsal/repeats.ts'
 import { unmendedParts, watchHoles } from '../../envs/wrappers/holes.ts'
 import { changingObservations, overlay } from '../../envs/wrappers/layer.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'

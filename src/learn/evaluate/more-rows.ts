@@ -2,7 +2,7 @@
  * Lets an evaluation start again with more padding if a Sequence observation has too many rows. That is possible because a policy's
  * parameters do not depend on the number of rows.
  */
-import { isTooManyRows, MAX_ROWS_OPTION, maxRowsIn, roomFor } from '../../envs/max-rows.ts'
+import { isTooManyRows, MAX_ROWS_OPTION, maxRowsIn, roomFor } from '../../envs/contract/options/max-rows.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { sequencesOf, withRowsOf } from '../networks/tables.ts'
 import type { Played } from './match.ts'

@@ -1,7 +1,8 @@
 /** The fixed opponents of a game, by name: `random`, and those that its environment provides. */
+
+import { sampleAction } from '../../envs/contract/spaces.ts'
+import type { Opponent, Space } from '../../envs/contract/types.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
-import { sampleAction } from '../../envs/spaces.ts'
-import type { Opponent, Space } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 

@@ -1,5 +1,5 @@
 /** What a caller asks of one evaluation. */
-import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
+import type { EpisodeEnd } from '../../envs/contract/running-episodes.ts'
 import type { EvaluationPlan } from '../../ports/evaluator.ts'
 import type { BrokenRule } from './broken.ts'
 

@@ -4,8 +4,8 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
-import { infoMetrics } from '../../envs/infos/metrics.ts'
-import { drawSeed } from '../../envs/seeds.ts'
+import { infoMetrics } from '../../envs/contract/infos/metrics.ts'
+import { drawSeed } from '../../envs/contract/seeds.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'

@@ -3,8 +3,9 @@
  * episode that begins is in the result, also if it was cut or a fault of the environment ended it. With several agents, an episode's
  * return is the mean over them. In a game, the policy is player k % 2 in episode k.
  */
-import { hashed } from '../../envs/module/repeats.ts'
-import { instanceSeed, seedsFrom } from '../../envs/seeds.ts'
+
+import { instanceSeed, seedsFrom } from '../../envs/contract/seeds.ts'
+import { hashed } from '../../envs/rehearsal/repeats.ts'
 import type { Baseline, Trace } from '../../ports/evaluator.ts'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Random, RowRandom } from '../../ports/random.ts'
@@ -23,7 +24,7 @@ const TRACED_EPISODES = 128
 export interface Episode {
   /** What `reset` got, or null if the episode has no seed of its own. */
   readonly seed: number | null
-  /** The episode's place in the sequence of seeds (envs/seeds.ts), which tells it from those of other evaluations. */
+  /** The episode's place in the sequence of seeds (envs/contract/seeds.ts), which tells it from those of other evaluations. */
   readonly position: number
   readonly copy: number
   /** The raw return. Unless the episode is `whole`, that is what it had earned. */

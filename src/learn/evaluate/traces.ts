@@ -2,9 +2,10 @@
  * Records a few observations of each evaluated episode, and the rewards between them. From these traces, peer/evaluating/continuation.ts
  * estimates what would follow a time limit. The recorder sits beneath all wrappers, because each policy has its own normalisers.
  */
-import { wasIdle } from '../../envs/agents/team-rows.ts'
-import { sizeOf } from '../../envs/spaces.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
+
+import { sizeOf } from '../../envs/contract/spaces.ts'
+import { wasIdle } from '../../envs/contract/team-rows.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../envs/contract/types.ts'
 import { overlay } from '../../envs/wrappers/layer.ts'
 import type { Trace } from '../../ports/evaluator.ts'
 

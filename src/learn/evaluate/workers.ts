@@ -1,5 +1,5 @@
 /** Decides in how many processes or threads evaluations play. */
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { MAX_EVALUATION_ROWS } from '../limits.ts'

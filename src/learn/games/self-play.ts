@@ -5,8 +5,8 @@
  * learner continues bit-identically.
  */
 
-import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
-import { drawSeed } from '../../envs/seeds.ts'
+import type { EpisodeEnd } from '../../envs/contract/running-episodes.ts'
+import { drawSeed } from '../../envs/contract/seeds.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Algorithm } from '../algorithms/algorithm.ts'
 import type { Evaluation } from '../evaluate/evaluation.ts'

@@ -6,7 +6,7 @@
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { NetworkLayout } from '../../engines/layout/layout.ts'
 import { rowLayers } from '../../engines/layout/tables.ts'
-import { stepsMs, USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
+import { stepsMs, USUAL_WORKER_BYTES } from '../../envs/contract/step-cost.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { activationsOf } from '../footprint.ts'
 import {

@@ -6,7 +6,7 @@
  *
  * A run's "rule" is the formula by which its rollout size follows its length (`RunSizes.rule`). A run without a rule has fixed sizes.
  */
-import { MOST_TOGETHER } from '../../envs/step-cost.ts'
+import { MOST_TOGETHER } from '../../envs/contract/step-cost.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { pow } from '../../util/maths.ts'
 import { baseSizes, fragmentFloor, grownSteps, mostEnvironments } from '../sizes/sizes.ts'

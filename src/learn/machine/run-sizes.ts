@@ -1,6 +1,6 @@
 /** Reads the run's rollout and minibatch sizes from a learner's settings, and finds out which of them the user has fixed. */
 import { layout } from '../../engines/layout/layout.ts'
-import { hasIndex } from '../../envs/indexed.ts'
+import { hasIndex } from '../../envs/contract/options/indexed.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Chosen } from '../../ports/machine.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'

@@ -1,6 +1,6 @@
 /** Describes in one sentence how a peer uses its machine: how many cores, what limits that number, and what would use more. */
 
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { assignedName, byCaller, flag } from '../../util/advice.ts'

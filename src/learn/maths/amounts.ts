@@ -3,7 +3,7 @@
  * each of a hundred amounts is learned from its own few samples, and noise decides which is the greedy one. The filter is positive
  * definite, so it changes how fast the logits move, and not where their gradient vanishes.
  */
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import { exp } from '../../util/maths.ts'
 
 /** The distance at which a neighbour's weight has fallen to 1 / e, as a share of the number of values. */

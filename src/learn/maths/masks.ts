@@ -2,7 +2,7 @@
  * Action masks, with 1 for an allowed action and 0 for a forbidden one. The network's output for a forbidden action is set to minus
  * infinity. Its probability and gradient are then exactly 0 and it is never chosen, so no other code needs to know about masks.
  */
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /** The number of flags in one action mask, or 0 if the environment has no masks. */

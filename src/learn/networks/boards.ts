@@ -1,5 +1,5 @@
 /** The network for a turn-based game whose observation is a board, [height, width, planes]. */
-import type { BoxSpace } from '../../envs/types.ts'
+import type { BoxSpace } from '../../envs/contract/types.ts'
 import type { NetworkPlan } from './networks.ts'
 
 /** The range of a board's side, in cells. A smaller board has no spatial pattern to find, and a larger observation is read as an image. */

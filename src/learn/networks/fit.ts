@@ -1,7 +1,7 @@
 /** Whether a network fits the spaces of an environment. */
 
-import { describedVector } from '../../envs/fit/described.ts'
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { VectorEnvironment } from '../../envs/contract/types.ts'
+import { describedVector } from '../../envs/rehearsal/fit/described.ts'
 import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Architecture } from '../../ports/tensors.ts'

@@ -5,7 +5,7 @@
 
 import type { Critics, EngineNetwork } from '../../engines/engine.ts'
 import { layout } from '../../engines/layout/layout.ts'
-import type { BoxSpace, Space } from '../../envs/types.ts'
+import type { BoxSpace, Space } from '../../envs/contract/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import { assignedName } from '../../util/advice.ts'

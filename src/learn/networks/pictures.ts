@@ -2,9 +2,9 @@
  * Builds a network's input stage. Images pass through convolutions that suit their size, and tables through layers that all rows share.
  * Vectors go straight to the torso.
  */
-import { GRID_SIDE_MAX } from '../../envs/limits.ts'
-import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
-import { isActorCamera, isCamera, spansOf } from '../../envs/wrappers/spans.ts'
+import { GRID_SIDE_MAX } from '../../envs/contract/limits.ts'
+import { isActorCamera, isCamera, spansOf } from '../../envs/contract/spans.ts'
+import type { BoxSpace, ObservationPart } from '../../envs/contract/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 import { sumOf } from '../../util/numbers.ts'
 import { product } from '../../util/shapes.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { EngineNetwork } from '../../engines/engine.ts'
-import { choicesOf } from '../../envs/spaces.ts'
-import type { Space } from '../../envs/types.ts'
+import { choicesOf } from '../../envs/contract/spaces.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { HeadSpec, VectorSpec } from '../../ports/model.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { forbid } from '../maths/masks.ts'

@@ -4,7 +4,7 @@
  */
 import type { DenseLayer } from '../../engines/layout/layers.ts'
 import type { RowHead, Table } from '../../engines/layout/tables.ts'
-import { presentRows } from '../../envs/wrappers/columns.ts'
+import { presentRows } from '../../envs/contract/columns.ts'
 import type { Slice } from '../../ports/model.ts'
 import { log } from '../../util/maths.ts'
 

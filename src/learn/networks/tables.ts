@@ -6,7 +6,7 @@
 import type { DenseLayer, Layer } from '../../engines/layout/layers.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { MAX_ROW_OUTPUTS } from '../../engines/layout/limits.ts'
-import type { BoxSpace, ObservationPart, Space } from '../../envs/types.ts'
+import type { BoxSpace, ObservationPart, Space } from '../../envs/contract/types.ts'
 import type { HeadSpec, LayerSpec, NetworkSpec, PartSpec, RowRange, Slice } from '../../ports/model.ts'
 import { product } from '../../util/shapes.ts'
 

@@ -3,8 +3,8 @@
  * observations, each with its step's info.
  */
 
-import type { GoalLayout } from '../../envs/goals/layout.ts'
-import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
+import type { GoalLayout } from '../../envs/contract/goals.ts'
+import type { ComputeRewards, GoalRewards } from '../../envs/contract/types.ts'
 import type { FrameStore } from '../frames/store.ts'
 
 /** The most goal values (1 MiB) in one call of `compute_reward`. The rest of a batch goes into another call. */

@@ -3,10 +3,10 @@
  * their instance.
  */
 
-import { goalLayout } from '../../envs/goals/layout.ts'
+import { goalLayout } from '../../envs/contract/goals.ts'
+import { instanceSeed } from '../../envs/contract/seeds.ts'
+import type { ComputeRewards, Environment } from '../../envs/contract/types.ts'
 import { makeEnv } from '../../envs/registry.ts'
-import { instanceSeed } from '../../envs/seeds.ts'
-import type { ComputeRewards, Environment } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'

@@ -8,8 +8,8 @@
  * the difference cannot be measured.
  */
 
-import type { GoalLayout } from '../../envs/goals/layout.ts'
-import type { GoalRewards } from '../../envs/types.ts'
+import type { GoalLayout } from '../../envs/contract/goals.ts'
+import type { GoalRewards } from '../../envs/contract/types.ts'
 import type { Scaling } from '../../envs/wrappers/layer.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { SeededRandom } from '../../util/random.ts'

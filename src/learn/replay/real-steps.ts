@@ -3,8 +3,9 @@
  * `compute_reward`. The differences are measured in batches, soon after the steps are stored. This class is also the only caller of the
  * environment's goal functions.
  */
-import { isSameReward } from '../../envs/goals/module.ts'
-import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
+
+import type { ComputeRewards, GoalRewards } from '../../envs/contract/types.ts'
+import { isSameReward } from '../../envs/javascript/adapting/goals.ts'
 import type { GoalWarning } from '../../ports/goals.ts'
 import { allocateShared } from '../../util/memory.ts'
 import { type StateFields, startedField, usedField } from '../state.ts'
@@ -37,7 +38,7 @@ export interface RealStepsOptions {
   connect(): ComputeRewards | string
 }
 
-/** The outcome of a step. `info` is encoded (envs/goals/infos.ts). */
+/** The outcome of a step. `info` is encoded (envs/javascript/adapting/goal-infos.ts). */
 export interface RealStep {
   readonly reward: number
   readonly truncated: boolean

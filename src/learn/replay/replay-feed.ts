@@ -7,8 +7,9 @@
  * values explode (`HELD.runaway`), its preceding steps are also discarded. Otherwise a critic would bootstrap from such transitions for as
  * long as the buffer keeps them.
  */
-import { readGoalInfo } from '../../envs/goals/infos.ts'
-import { boxSpace } from '../../envs/spaces.ts'
+
+import { boxSpace } from '../../envs/contract/spaces.ts'
+import { readGoalInfo } from '../../envs/javascript/adapting/goal-infos.ts'
 import { HELD } from '../../envs/wrappers/layer.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Experience } from '../collect/experience.ts'

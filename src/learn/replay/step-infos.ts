@@ -3,7 +3,7 @@
  * ring of bytes that is allocated with the first info. If infos are long, the ring overwrites them before the replay buffer overwrites
  * their steps.
  */
-import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
+import { MAX_GOAL_INFO_BYTES } from '../../envs/javascript/adapting/goal-infos.ts'
 import { allocateShared } from '../../util/memory.ts'
 import { numberField, type StateFields, usedField } from '../state.ts'
 

@@ -1,7 +1,7 @@
 /** Derives the settings of one shard (a thread with some of the environments) from its peer's. A peer without shards is shard 0 of 1. */
-import { FIRST_ENVIRONMENT } from '../../envs/python/tasks/first-environment.ts'
+import { FIRST_ENVIRONMENT } from '../../envs/contract/options/internal.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { resolveHyperparameters } from '../hyperparameters.ts'
 import { environmentsOf, type Layout } from '../sizes/sizes.ts'

@@ -3,7 +3,7 @@
  * waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
  * MAX_SENDER_SHARE uses one sender's.
  */
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import { setLatest } from '../../util/latest.ts'
 import { Experience, type ExperienceShape } from '../collect/experience.ts'

@@ -4,7 +4,7 @@
  * experience.
  */
 
-import type { Space } from '../../envs/types.ts'
+import type { Space } from '../../envs/contract/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import { flag } from '../../util/advice.ts'

@@ -1,6 +1,7 @@
 /** Holds the state on which a running learner's rollout and minibatch sizes depend, and computes each iteration's sizes with sizes.ts. */
-import { sourceOf } from '../../envs/source.ts'
-import { hasTrials } from '../../envs/trials/option.ts'
+
+import { hasTrials } from '../../envs/contract/options/trials.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
 import type { Circumstances, Horizon, LearnerSettings } from '../../ports/learner-settings.ts'

@@ -2,11 +2,12 @@
  * Registers a simulation's environment (a class, function or file) in the program's thread, where the hooks and custom strategies are. Two
  * such environments may have the same id, so a simulation that registers one runs alone, and restores the registry afterwards.
  */
-import { registerModule } from '../../envs/module/module.ts'
+
+import { namedSource } from '../../envs/identity/source.ts'
+import { leavePrintsAlone } from '../../envs/loading/prints.ts'
+import { registerModule } from '../../envs/loading/register.ts'
 import { savedRegistry } from '../../envs/registry.ts'
-import { namedSource } from '../../envs/source.ts'
-import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
-import { leavePrintsAlone } from '../../platform/node/modules/prints.ts'
+import { ownEnvironment } from '../../platform/node/preflight/own-environment.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { usageError } from '../../util/errors.ts'

@@ -6,9 +6,9 @@
 
 import { rmSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import { LENT_FILE } from '../../envs/source.ts'
-import { type Loan, lend } from '../../platform/node/modules/remote/lending.ts'
-import { lastThrown, NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
+import { lastThrown, NOTES_VARIABLE, tracebackFor } from '../../envs/host/notes.ts'
+import { LENT_FILE } from '../../envs/identity/source.ts'
+import { type Loan, lend } from '../../envs/loading/remote/lending.ts'
 import { CalledThread, type ThreadFailure } from '../../platform/node/threads/called-thread.ts'
 import type { ResultOf } from '../../platform/node/threads/serve-calls.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'

@@ -1,9 +1,9 @@
 /** Follows the daemon of one call of `train`: shows its events, calls the callback, and ends training when the program asks for that. */
 import { join } from 'node:path'
-import { CHECK_SETTLING_MS } from '../../envs/life/limits.ts'
-import { hasOpenCheck } from '../../envs/life/threads.ts'
+import { CHECK_SETTLING_MS } from '../../envs/host/life/limits.ts'
+import { hasOpenCheck } from '../../envs/host/life/threads.ts'
+import { tracebackFor } from '../../envs/host/notes.ts'
 import type { PeerEvent } from '../../observe/events.ts'
-import { tracebackFor } from '../../platform/node/notes.ts'
 import type { Progress, Ready, SessionEvent } from '../../session/train/events.ts'
 import type { TrainRequest } from '../../session/train/request.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'

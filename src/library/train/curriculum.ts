@@ -3,8 +3,8 @@
  * it is also copied to the machines of `hosts`. Throws `usage`.
  */
 import { basename, dirname } from 'node:path'
-import { type Attributes, encoded, METHOD, readAttributes } from '../../platform/node/modules/attributes.ts'
-import { notedAttributes } from '../../platform/node/notes.ts'
+import { notedAttributes } from '../../envs/host/notes.ts'
+import { type Attributes, encoded, METHOD, readAttributes } from '../../envs/loading/attributes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { messageOf, usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'

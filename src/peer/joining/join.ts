@@ -15,9 +15,9 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
-import { withSealsOpened } from '../../envs/privacy/opening.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
-import type { EnvironmentSpec } from '../../envs/types.ts'
+import type { EnvironmentSpec } from '../../envs/contract/types.ts'
+import { optionsHere } from '../../envs/identity/arguments/arguments.ts'
+import { withSealsOpened } from '../../envs/identity/privacy/opening.ts'
 import { whyTooLarge } from '../../learn/footprint.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'

@@ -1,6 +1,6 @@
 /** The warning that a data folder also holds an earlier run, with a command or call that gets that run back. */
 
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { resumeCommand } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'

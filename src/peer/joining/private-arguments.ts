@@ -1,9 +1,9 @@
-/** Keeps the private arguments of a run's environment (envs/privacy) in the data folder. */
-import { sameButOffsets } from '../../envs/indexed.ts'
-import type { Options } from '../../envs/options.ts'
-import { privateOptions } from '../../envs/privacy/arguments.ts'
-import { comparableOptions } from '../../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../../envs/source.ts'
+/** Keeps the private arguments of a run's environment (envs/identity/privacy) in the data folder. */
+import { sameButOffsets } from '../../envs/contract/options/indexed.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { comparableOptions } from '../../envs/identity/arguments/arguments.ts'
+import { privateOptions } from '../../envs/identity/privacy/arguments.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { environmentSet } from '../../settings/printed.ts'
 import { loadPrivateArguments, savePrivateArguments } from '../../store/private-arguments.ts'

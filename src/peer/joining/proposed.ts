@@ -6,7 +6,7 @@
  */
 
 import { pooling } from '../../cooperation/manifest.ts'
-import { asStoredRead } from '../../envs/python/tasks/upgrade-arguments.ts'
+import { asStoredRead } from '../../envs/identity/arguments/upgrade-arguments.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { privateNames } from '../../settings/machines/private-flags.ts'

@@ -7,7 +7,7 @@
 import { equals as equalBytes } from 'uint8arrays/equals'
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
-import { privateOptions } from '../../envs/privacy/arguments.ts'
+import { privateOptions } from '../../envs/identity/privacy/arguments.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { decodeCredential } from '../../wire/credential.ts'

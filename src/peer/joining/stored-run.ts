@@ -1,7 +1,7 @@
 /** What a data folder says of a run beyond its manifest: the accepted edit of its environment, and the flags that it was created with. */
 
-import type { Options } from '../../envs/options.ts'
-import { withSealsOpened } from '../../envs/privacy/opening.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { withSealsOpened } from '../../envs/identity/privacy/opening.ts'
 import { afterEdit } from '../../learn/new-episodes.ts'
 import { withoutScores } from '../../learn/search/saved.ts'
 import type { LearnerState } from '../../ports/replica.ts'

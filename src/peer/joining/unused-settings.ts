@@ -3,7 +3,7 @@
  * command may leave settings out, and a repeated command has no differences. Nothing here creates an environment.
  */
 
-import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
+import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/contract/options/max-rows.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { forHindsight, preset, presetNames } from '../../learn/presets.ts'

@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../ports/clock.ts'
 import { sleepOn } from '../../util/abort.ts'
-import { systemClock } from '../node/clock.ts'
+import { systemClock } from '../../util/system-clock.ts'
 
 const { port1, port2 } = new MessageChannel()
 const due = new Map<number, () => void>()

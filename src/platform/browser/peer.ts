@@ -6,8 +6,8 @@
 
 import { consensusLevels } from '../../average/period.ts'
 import { layout } from '../../engines/layout/layout.ts'
-import { asTrained } from '../../envs/module/upgrade-players.ts'
-import { hasTrials } from '../../envs/trials/option.ts'
+import { hasTrials } from '../../envs/contract/options/trials.ts'
+import { asTrained } from '../../envs/rehearsal/fit/upgrade-players.ts'
 import { createLearner } from '../../learn/learner.ts'
 import { actorAlone } from '../../learn/networks/actor-alone.ts'
 import { createNetwork } from '../../network/host.ts'

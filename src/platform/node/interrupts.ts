@@ -2,8 +2,8 @@
  * Closes environments on Ctrl-C in commands that have no signal handler of their own, and then ends the process with the same signal. If
  * the program already listens for a signal, that signal is left to the program.
  */
-import { untilCtrlC } from '../../envs/life/ctrl-c.ts'
-import { closeEverything } from '../../envs/life/instances.ts'
+import { untilCtrlC } from '../../envs/host/life/ctrl-c.ts'
+import { closeEverything } from '../../envs/host/life/instances.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 

@@ -1,9 +1,7 @@
 /** The limits of the Node platform. */
 
+import { STEP_TIMEOUT_MS } from '../../envs/host/life/limits.ts'
 import { LARGE_BYTES } from '../../util/memory.ts'
-
-/** Longest single timer, in milliseconds: beyond 2^31 - 1 Node fires at once instead of later. */
-export const MAX_TIMER_MS = 2_147_483_647
 
 /**
  * The number of default data folders tried (`default`, `default-2`, ...). Users who run more daemons on one machine should name their
@@ -107,7 +105,7 @@ export const SLOW_PLAY_MS = 2_000
 export const ACTOR_HANG_MS = 30_000
 
 /** An environment in the learner thread counts as hung if one step lasts this many milliseconds. It equals the limit for actors. */
-export const LEARNER_HANG_MS = 30_000
+export const LEARNER_HANG_MS = STEP_TIMEOUT_MS
 
 /**
  * The interval between checks for a hung step, in milliseconds. The watchdog counts checks instead of reading a clock, so time in which the

@@ -7,7 +7,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { Clock } from '../../ports/clock.ts'
 import { sleepOn } from '../../util/abort.ts'
-import { systemClock } from './clock.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { LAG_RESOLUTION_MS, STALL_MS, STALL_TICK_MS } from './limits.ts'
 
 export interface PatientClock extends Clock {

@@ -4,13 +4,13 @@
  */
 
 import type { Engine } from '../../engines/engine.ts'
-import { hasIndex } from '../../envs/indexed.ts'
+import { hasIndex } from '../../envs/contract/options/indexed.ts'
+import { USUAL_WORKER_BYTES } from '../../envs/contract/step-cost.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
+import { isIsolated } from '../../envs/placement.ts'
 import { timeDescribedTasks } from '../../envs/python/tasks/description.ts'
 import { SEPARATE_RANDOM } from '../../envs/python/tasks/options.ts'
 import { findEnvironment, stepsInThreads } from '../../envs/registry.ts'
-import { isIsolated } from '../../envs/rehearsal/instances.ts'
-import { sourceOf } from '../../envs/source.ts'
-import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'
 import type { Evaluation } from '../../learn/evaluate/evaluation.ts'

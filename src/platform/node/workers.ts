@@ -5,7 +5,7 @@
  * An environment or algorithm that the user's program registered exists only in this thread. Its learner therefore runs here, and yields to
  * the event loop between updates. Only in that case is the learner's code loaded in this thread.
  */
-import { sourceOf } from '../../envs/source.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { StepPace } from '../../learn/step-pace.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -13,13 +13,13 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
-import { systemClock } from './clock.ts'
+import { systemClock } from '../../util/system-clock.ts'
 import { startLearnerThread } from './learner/learner-thread.ts'
 import { startPlanned } from './learner/planned.ts'
 import { raiseLearnerThread } from './learner/watched-thread.ts'
 import { livesHereOnly, runsInline } from './learner/workload.ts'
 import { defaultMemoryLimit } from './memory-watchdog.ts'
-import { registerOwn } from './modules/own-network.ts'
+import { registerOwn } from './own-network.ts'
 import { ThreadCompute } from './threads/compute.ts'
 import { ThreadEvaluator } from './threads/evaluator-thread.ts'
 

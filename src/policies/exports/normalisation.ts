@@ -1,5 +1,5 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
-import { flatOffsets } from '../../envs/fit/offsets.ts'
+import { flatOffsets } from '../../envs/contract/options/offsets.ts'
 import { actionRowSize } from '../../envs/wrappers/action-row.ts'
 import { LINEAR_UP_TO } from '../../envs/wrappers/image-scale.ts'
 import { interleave, type Planes } from '../../envs/wrappers/planes.ts'

@@ -1,8 +1,9 @@
 /** Locates the parts of the environment's observation in a policy's flat observation, from the spaces that the policy stores. */
-import { policyActionForm } from '../../envs/module/acting.ts'
-import type { MaskLayout } from '../../envs/module/masks.ts'
-import { policyObservationForm } from '../../envs/module/observing.ts'
-import { type Span, spansOf } from '../../envs/wrappers/spans.ts'
+
+import { type Span, spansOf } from '../../envs/contract/spans.ts'
+import { policyActionForm } from '../../envs/javascript/adapting/acting.ts'
+import type { MaskLayout } from '../../envs/javascript/adapting/masks.ts'
+import { policyObservationForm } from '../../envs/javascript/adapting/observing.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 import { numberCount, restoredActions, restoredObservations, withoutFlatMask } from '../forms/restored-spaces.ts'

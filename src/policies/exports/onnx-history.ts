@@ -86,7 +86,7 @@ function lastAction(graph: Graph, form: ActionRow): Remembering {
   return { rest: state.name, acted: (action) => state.next(actionRow(graph, form, action)) }
 }
 
-/** What follows the observation in a trial (envs/trials/feedback.ts). The caller gives the last reward, and says when an episode begins. */
+/** What follows the observation in a trial (envs/wrappers/trials/feedback.ts). The caller gives the last reward, and says when an episode begins. */
 function trialFeedback(graph: Graph, { action }: PolicyFacts): Remembering {
   const form = { choices: choicesIn(action), bounds: new Array<null>(action.kind === 'discrete' ? 0 : action.size).fill(null) }
   const reward = graph.input({ name: 'reward', dtype: 'float32', shape: [] })

@@ -5,7 +5,7 @@
  * An input is named by its keys, joined with dots. These names are declared first, so a part always keeps its name, and any other input or
  * output of that name gets an underscore.
  */
-import { flatOffsets } from '../../envs/fit/offsets.ts'
+import { flatOffsets } from '../../envs/contract/options/offsets.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import { byCaller } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -1,6 +1,6 @@
 /** Adds the normalisation of observations (normalisation.ts) to an ONNX model. */
 import { layout } from '../../engines/layout/layout.ts'
-import { HOLE, NUMBER_MAX } from '../../envs/limits.ts'
+import { HOLE, NUMBER_MAX } from '../../envs/contract/limits.ts'
 import type { Shape } from '../../learn/networks/graph.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'

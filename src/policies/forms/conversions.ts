@@ -2,12 +2,13 @@
  * Converts between an environment's structured observations, masks and actions (its "own forms") and the flat arrays that a policy's
  * network uses. It reuses the code that did the conversion in training.
  */
-import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
-import { policyActionForm } from '../../envs/module/acting.ts'
-import type { DeclaredSpace } from '../../envs/module/declared.ts'
-import { policyObservationForm } from '../../envs/module/observing.ts'
-import { maskIn } from '../../envs/module/results.ts'
-import { isList } from '../../envs/module/values.ts'
+
+import type { DeclaredSpace } from '../../envs/contract/declared.ts'
+import { OBSERVATION_NUMBERS_MAX } from '../../envs/contract/limits.ts'
+import { isList } from '../../envs/contract/values.ts'
+import { policyActionForm } from '../../envs/javascript/adapting/acting.ts'
+import { policyObservationForm } from '../../envs/javascript/adapting/observing.ts'
+import { maskIn } from '../../envs/javascript/adapting/results.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { requireLength } from '../../util/shapes.ts'

@@ -2,7 +2,7 @@
  * Decides from a value's nesting whether it is a flat array, an observation structured like the environment's space, or neither. The
  * numbers in the value are not checked.
  */
-import { isList, isScalar } from '../../envs/module/values.ts'
+import { isList, isScalar } from '../../envs/contract/values.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 import { shapeOf } from './restored-spaces.ts'

@@ -8,7 +8,7 @@
  * - absent: the array is a flat observation and gets a flat action. If `own` would have given another result, the policy warns once.
  *   Any other observation gets an action in the environment's form.
  */
-import { isList } from '../../envs/module/values.ts'
+import { isList } from '../../envs/contract/values.ts'
 import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
 import { usageError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'

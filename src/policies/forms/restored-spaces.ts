@@ -2,8 +2,9 @@
  * Turns the spaces in a policy file back into declared spaces, which flatten observations and build actions as training did. For a Python
  * environment, the rules are those of grapevine_bridge/observations.py, actions.py and mask_sources.py.
  */
-import { CHOICES_MAX } from '../../envs/fit/integers.ts'
-import type { DeclaredSpace } from '../../envs/module/declared.ts'
+
+import type { DeclaredSpace } from '../../envs/contract/declared.ts'
+import { CHOICES_MAX } from '../../envs/contract/options/integers.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 

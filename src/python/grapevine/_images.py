@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-# As HOLE and NUMBER_MAX in envs/limits.ts, and LINEAR_UP_TO in envs/wrappers/image-scale.ts.
+# As HOLE and NUMBER_MAX in envs/contract/limits.ts, and LINEAR_UP_TO in envs/wrappers/image-scale.ts.
 HOLE = 2.0**-100
 NUMBER_MAX = 9e18
 LINEAR_UP_TO = 8

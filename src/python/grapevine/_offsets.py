@@ -1,4 +1,4 @@
-"""Subtracts a policy's `offsets` from observations before they are rounded to float32, as envs/fit/offsets.ts does."""
+"""Subtracts a policy's `offsets` from observations before they are rounded to float32, as envs/contract/options/offsets.ts does."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Between what one agent sees and does and the rows of a policy that agents with different spaces share; envs/agents/roles.ts does the same."""
+"""Between what one agent sees and does and the rows of a policy that agents with different spaces share; envs/javascript/adapting/roles.ts does the same."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ import numpy as np
 
 HERE = Path(__file__).resolve().parent
 # In the wheel, and in a clone.
-BRIDGES = [HERE / "daemon/lib/envs/bridge/python", HERE.parents[1] / "envs/bridge/python"]
+BRIDGES = [HERE / "daemon/lib/envs/python/server", HERE.parents[1] / "envs/python/server"]
 
 
 def find_bridge() -> None:

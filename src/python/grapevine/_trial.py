@@ -1,4 +1,4 @@
-"""What a policy that was trained in trials sees behind each observation, as envs/trials/feedback.ts has it."""
+"""What a policy that was trained in trials sees behind each observation, as envs/wrappers/trials/feedback.ts has it."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ export async function reportedPlay(
  * file or folder.
  */
 export async function hinted<T>(work: () => T | Promise<T>, path?: string): Promise<T> {
-  const { awaitingIfNeeded } = await import('../../platform/node/modules/own-module.ts')
+  const { awaitingIfNeeded } = await import('../../envs/loading/own-module.ts')
   try {
     return await awaitingIfNeeded(work)
   } catch (error) {

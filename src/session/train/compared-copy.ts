@@ -3,10 +3,10 @@
  * (python/grapevine/_training/check.py).
  */
 
-import { differenceText, firstDifference, type Played, repeated } from '../../envs/sample/compare.ts'
-import { warnOfHashSeed } from '../../envs/sample/hash-finding.ts'
-import { shortest } from '../../envs/sample/play.ts'
-import { rehearsalOf } from '../../platform/node/threads/stage.ts'
+import { differenceText, firstDifference, type Played, repeated } from '../../envs/rehearsal/sample/compare.ts'
+import { warnOfHashSeed } from '../../envs/rehearsal/sample/hash-finding.ts'
+import { shortest } from '../../envs/rehearsal/sample/play.ts'
+import { rehearsalOf } from '../../platform/node/preflight/stage.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 
 type Warn = (code: string, message: string) => void

@@ -1,5 +1,5 @@
 /** The settings file that `train` takes as `config`. The call's keywords override the file, as flags do on the command line. */
-import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
+import { MAX_ROWS_OPTION } from '../../envs/contract/options/max-rows.ts'
 import { type Assigned, checkedAssignments, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'

@@ -1,7 +1,7 @@
 /** Finds the run in the data folder that a call of `train` continues, and checks that the call's settings match that run. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
+import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/contract/options/max-rows.ts'
 import { schedulePosition } from '../../learn/maths/schedules.ts'
 import { GIVEN_HORIZON_FIELD, savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'

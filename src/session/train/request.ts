@@ -4,7 +4,7 @@
  * are validated later, like those of flags.
  */
 
-import { namedSource } from '../../envs/source.ts'
+import { namedSource } from '../../envs/identity/source.ts'
 import { ALGORITHMS, algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { CLASSIC_PRESET } from '../../learn/presets.ts'

@@ -4,10 +4,10 @@
  * a secret or a private argument, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
-import { type Stated, textsIn } from '../../envs/privacy/arguments.ts'
-import { readArguments, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
-import { GYMNASIUM_VERSION } from '../../envs/python/tasks/names.ts'
-import { namedSource, sourceOf } from '../../envs/source.ts'
+import { readArguments, setsOfOptions } from '../../envs/identity/arguments/arguments.ts'
+import { type Stated, textsIn } from '../../envs/identity/privacy/arguments.ts'
+import { GYMNASIUM_VERSION } from '../../envs/identity/python-names.ts'
+import { namedSource, sourceOf } from '../../envs/identity/source.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
 import { acceptedIn, lasting } from '../../util/findings/apply.ts'

@@ -1,11 +1,11 @@
 /**
- * Keeps private arguments (envs/privacy) out of printed commands, which end up in logs, events and reports. A command for the run's own data
+ * Keeps private arguments (envs/identity/privacy) out of printed commands, which end up in logs, events and reports. A command for the run's own data
  * folder needs none of them, since the folder keeps them. Any other command names the settings file that holds them, or has a placeholder.
  */
-import type { Options } from '../../envs/options.ts'
-import { privateOptions, type Stated, sealedNames } from '../../envs/privacy/arguments.ts'
-import { manifestOptions, readArguments } from '../../envs/python/tasks/arguments.ts'
-import { namedSource } from '../../envs/source.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { manifestOptions, readArguments } from '../../envs/identity/arguments/arguments.ts'
+import { privateOptions, type Stated, sealedNames } from '../../envs/identity/privacy/arguments.ts'
+import { namedSource } from '../../envs/identity/source.ts'
 import type { Flags } from '../../util/shell/command.ts'
 import { ENVIRONMENT_PREFIX, withRanges } from '../assignments.ts'
 import { EVAL_ENV_PREFIX, type EvalEnvSettings, hasCustomEvalEnv } from '../eval-env.ts'

@@ -3,8 +3,8 @@
  * never hold an argument of an environment, because those may be private, and successor.ts takes them from the manifest.
  */
 
-import { MAX_ROWS } from '../../envs/max-rows.ts'
-import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
+import { MAX_ROWS } from '../../envs/contract/options/max-rows.ts'
+import { TRIAL_EPISODES } from '../../envs/contract/options/trials.ts'
 import { type Flags, typedFlags, withAbsolutePaths } from '../../util/shell/command.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { ENVIRONMENT_PREFIX, OWN_ASSIGNMENTS } from '../assignments.ts'

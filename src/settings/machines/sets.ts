@@ -1,5 +1,5 @@
 /** Reads and combines the values of `--set` in printed commands. */
-import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/contract/options/max-rows.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import type { Flags } from '../../util/shell/command.ts'
 

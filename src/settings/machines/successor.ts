@@ -3,11 +3,11 @@
  * repeat (run-flags.ts). Like every printed command (commands.ts), none has a secret or a private argument.
  */
 
-import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
-import { isDigest, isSameArgument } from '../../envs/privacy/arguments.ts'
-import { manifestOptions, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../../envs/source.ts'
-import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
+import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/contract/options/max-rows.ts'
+import { TRIAL_EPISODES } from '../../envs/contract/options/trials.ts'
+import { manifestOptions, setsOfOptions } from '../../envs/identity/arguments/arguments.ts'
+import { isDigest, isSameArgument } from '../../envs/identity/privacy/arguments.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { schedulesOf } from '../../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'

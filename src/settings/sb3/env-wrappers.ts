@@ -3,7 +3,7 @@
  * the wrappers that have an equivalent here.
  */
 import * as z from 'zod'
-import { readKeywords } from '../../envs/python/tasks/literals.ts'
+import { readKeywords } from '../../envs/identity/arguments/literals.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 

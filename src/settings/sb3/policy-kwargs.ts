@@ -1,5 +1,5 @@
 /** Stable-Baselines3's `policy_kwargs` and `net_arch`. Their text is parsed as data, never evaluated. */
-import { readKeywords } from '../../envs/python/tasks/literals.ts'
+import { readKeywords } from '../../envs/identity/arguments/literals.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Assigned } from '../assignments.ts'
 import { flatValue } from '../readers.ts'

@@ -1,8 +1,8 @@
 /**
  * The result of a search as the values of a settings file: a run of the same task with the winner's hyperparameters, and without a search.
  */
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { optionsHere } from '../../envs/identity/arguments/arguments.ts'
+import { sourceOf } from '../../envs/identity/source.ts'
 import { scaledFinals } from '../../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { withDefaults } from '../../learn/algorithms/rules.ts'

@@ -4,9 +4,9 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
-import type { Options } from '../../envs/options.ts'
+import type { Options } from '../../envs/contract/options/options.ts'
+import { isIsolated } from '../../envs/placement.ts'
 import { thresholdOf } from '../../envs/registry.ts'
-import { isIsolated } from '../../envs/rehearsal/instances.ts'
 import type { BrokenRule } from '../../learn/evaluate/broken.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'

@@ -3,7 +3,7 @@
  * episodes for its score. Runs are ordered by seed, so an interrupted comparison still covers every setting.
  */
 
-import { SEED_LIMIT } from '../../envs/seeds.ts'
+import { SEED_LIMIT } from '../../envs/contract/seeds.ts'
 import { MAX_CORES } from '../../settings/limits.ts'
 import { readUntil } from '../../settings/until.ts'
 import { wholeNumber } from '../../settings/values.ts'

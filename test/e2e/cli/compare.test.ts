@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '../../../src/cli/main.ts'
-import { instanceSeed, seedsFrom } from '../../../src/envs/seeds.ts'
+import { instanceSeed, seedsFrom } from '../../../src/envs/contract/seeds.ts'
 import { fakeIo } from '../../cli/fake.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 

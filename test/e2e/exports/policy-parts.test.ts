@@ -1,8 +1,8 @@
 /** A policy for a camera beside numbers acts outside Grapevine as inside: scaled, normalised, stacked and moved into its bounds alike. */
 import { test } from 'node:test'
 import { layout } from '../../../src/engines/layout/layout.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
-import type { Environment } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { ForwardPass } from '../../../src/learn/networks/forward.ts'
 import { encodeOnnx } from '../../../src/policies/exports/onnx.ts'

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import type { Worker } from 'node:worker_threads'
+import { registerOwnModule } from '../../../src/envs/loading/own-module.ts'
 import { InlineEvaluator } from '../../../src/learn/evaluate/replica-evaluation.ts'
 import { initialParameters } from '../../../src/learn/networks/initialise.ts'
-import { systemClock } from '../../../src/platform/node/clock.ts'
-import { registerOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import { ThreadEvaluator } from '../../../src/platform/node/threads/evaluator-thread.ts'
+import { systemClock } from '../../../src/util/system-clock.ts'
 import { faultyModule, faultySettings } from '../../support/faulty.ts'
 
 await registerOwnModule(faultyModule)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../../src/engines/create.ts'
+import type { BoxSpace, Space } from '../../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
-import type { BoxSpace, Space } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import apex from '../../../src/learn/algorithms/apex/presets.json' with { type: 'json' }
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'

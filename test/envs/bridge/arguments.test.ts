@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { manifestOptions, needsTyping, optionsHere, readArguments, requireNamed } from '../../../src/envs/python/tasks/arguments.ts'
-import { readLiteral } from '../../../src/envs/python/tasks/literals.ts'
-import { nameTask, readTask, taskOf, wordsOfVersion } from '../../../src/envs/python/tasks/names.ts'
+import { manifestOptions, needsTyping, optionsHere, readArguments, requireNamed } from '../../../src/envs/identity/arguments/arguments.ts'
+import { readLiteral } from '../../../src/envs/identity/arguments/literals.ts'
+import { nameTask, readTask, taskOf, wordsOfVersion } from '../../../src/envs/identity/python-names.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 test('literals as Python spells them; everything else is text', () => {

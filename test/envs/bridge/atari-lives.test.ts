@@ -31,7 +31,7 @@ describe('lives in Breakout', { skip: withoutGymnasium() }, () => {
     const [seed, games] = [3, 2]
     const words = [
       join(import.meta.dirname, 'sb3_breakout.py'),
-      join(import.meta.dirname, '../../../src/envs/bridge/python'),
+      join(import.meta.dirname, '../../../src/envs/python/server'),
       `${seed}`,
       `${games}`,
     ]

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { needsTyping } from '../../../src/envs/python/tasks/arguments.ts'
+import { needsTyping } from '../../../src/envs/identity/arguments/arguments.ts'
 import { newRunOptions } from '../../../src/envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
@@ -56,7 +56,7 @@ print(json.dumps({"ramp": small[0][5].tolist(), "halves": small[1][:, 7].tolist(
 
 describe('screens of Atari', { skip: withoutGymnasium() }, () => {
   test('are 84 x 84 means of what they cover, every fourth frame', () => {
-    const folder = fileURLToPath(new URL('../../../src/envs/bridge/python', import.meta.url))
+    const folder = fileURLToPath(new URL('../../../src/envs/python/server', import.meta.url))
     const text = execFileSync('python3', ['-c', SCREENS, folder], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })
     const { ramp, halves, frames, truncated, shape } = JSON.parse(text)
     assert.deepEqual(shape, [84, 84])

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../../src/envs/contract/buffers.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { SEPARATE_RANDOM } from '../../../src/envs/python/tasks/options.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'

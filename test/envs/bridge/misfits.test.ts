@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { examine } from '../../../src/platform/node/modules/trying.ts'
+import { examine } from '../../../src/platform/node/preflight/trying.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { withoutGymnasium } from './support.ts'
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../../src/envs/contract/buffers.ts'
+import { FIRST_ENVIRONMENT } from '../../../src/envs/contract/options/internal.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
-import { FIRST_ENVIRONMENT } from '../../../src/envs/python/tasks/first-environment.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { children, withoutGymnasium } from './support.ts'
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { examine } from '../../../src/platform/node/modules/trying.ts'
+import { examine } from '../../../src/platform/node/preflight/trying.ts'
 import { rehearsed } from '../../support/rehearsal.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator } from '../../support/simulators.ts'
@@ -120,6 +120,6 @@ test('an environment of the old package gym is named as such', { skip }, () => {
 })
 
 test('Atari with frameskip=1 shows the current screen', { skip }, () => {
-  const env = { ...process.env, PYTHONDONTWRITEBYTECODE: '1', PYTHONPATH: join(import.meta.dirname, '../../../src/envs/bridge/python') }
+  const env = { ...process.env, PYTHONDONTWRITEBYTECODE: '1', PYTHONPATH: join(import.meta.dirname, '../../../src/envs/python/server') }
   assert.match(execFileSync('python3', [simulator('atari_frameskip_1.py')], { env, encoding: 'utf8', stdio: 'pipe' }), /^0 pixels/)
 })

@@ -4,8 +4,8 @@ import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import type { VectorBuffers } from '../../../src/envs/contract/types.ts'
 import type { Description } from '../../../src/envs/python/tasks/form.ts'
-import type { VectorBuffers } from '../../../src/envs/types.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 /** A command that runs `script` of the shell, called python3, in a folder of its own. */

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { type TestContext, test } from 'node:test'
-
+import type { VectorEnvironment } from '../../../src/envs/contract/types.ts'
 import { UNHEARD } from '../../../src/envs/host/supervisor.ts'
 import { makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
-import type { VectorEnvironment } from '../../../src/envs/types.ts'
 import { buffers, children, fake, isAlive, threads } from './support.ts'
 
 const ID = 'gym:Fake-v0'

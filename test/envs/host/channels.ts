@@ -2,12 +2,12 @@
 import { writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { allocateBuffers } from '../../../src/envs/contract/buffers.ts'
 import type { Supervision } from '../../../src/envs/host/supervisor.ts'
+import { loadOwnModule } from '../../../src/envs/loading/own-module.ts'
 import { startTemplate } from '../../../src/envs/python/life/template.ts'
 import { assumeTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 
 /** `workers` is the number of threads or processes. The fork comes last, because every later worker would be forked too. */
 export const CHANNELS = {

@@ -1,11 +1,11 @@
 /** How often the supervisor creates an instance again. faults.test.ts has what one fault costs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateBuffers } from '../../../src/envs/buffers.ts'
-import { hasFaultMark } from '../../../src/envs/infos/fault-mark.ts'
-import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../src/envs/limits.ts'
+import { allocateBuffers } from '../../../src/envs/contract/buffers.ts'
+import { hasFaultMark } from '../../../src/envs/contract/infos/fault-mark.ts'
+import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../src/envs/contract/limits.ts'
+import type { Environment } from '../../../src/envs/contract/types.ts'
 import { makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
-import type { Environment } from '../../../src/envs/types.ts'
 
 /** Observes the steps of its episode plus its seed; throws in the steps, resets and makings (counted over all of its kind) that `fails` says. */
 function brittle(fails: { readonly step?: number[]; readonly reset?: number[]; readonly make?: number[] }) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { systemClock } from '../../../src/platform/node/clock.ts'
+import { systemClock } from '../../../src/util/system-clock.ts'
 
 test('the clock goes forward and knows the year', () => {
   const before = systemClock.now()

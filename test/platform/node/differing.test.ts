@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { listedDifference } from '../../../src/envs/files/difference.ts'
-import { readsDate } from '../../../src/platform/node/modules/dated.ts'
-import { lackedFolders, UNCOPIED_VARIABLE } from '../../../src/platform/node/modules/listed-folders.ts'
+import { listedDifference } from '../../../src/envs/identity/files/difference.ts'
+import { readsDate } from '../../../src/envs/loading/dated.ts'
+import { lackedFolders, UNCOPIED_VARIABLE } from '../../../src/envs/loading/listed-folders.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 test('a source reads the date if it takes a day from the clock, and not if it times or stamps its work', () => {

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { mkdirSync, realpathSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { LISTED_BYTES_MAX } from '../../../src/envs/files/limits.ts'
-import { listedFolders, tooLargeText } from '../../../src/platform/node/modules/listed-folders.ts'
-import { usedFilesOf } from '../../../src/platform/node/modules/used-files.ts'
+import { LISTED_BYTES_MAX } from '../../../src/envs/identity/files/limits.ts'
+import { listedFolders, tooLargeText } from '../../../src/envs/loading/listed-folders.ts'
+import { usedFilesOf } from '../../../src/envs/loading/used-files.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 const NONE = { include: [], exclude: [] }

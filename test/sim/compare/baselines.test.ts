@@ -1,8 +1,8 @@
 /** A comparison races to a return above what needs no learning, or says that there is none. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { boxSpace } from '../../../src/envs/contract/spaces.ts'
 import { registerEnv } from '../../../src/envs/registry.ts'
-import { boxSpace } from '../../../src/envs/spaces.ts'
 import { playBaselines } from '../../../src/sim/compare/baselines.ts'
 import { type Cell, type CellResult, planCell } from '../../../src/sim/compare/cell.ts'
 import { goalLines, goalOf } from '../../../src/sim/compare/goal.ts'

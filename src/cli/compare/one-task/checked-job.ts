@@ -1,10 +1,10 @@
 /** The part of a job's process that checks whether its environment is still the one with which the comparison began. */
 import { existsSync, realpathSync } from 'node:fs'
 import { delimiter } from 'node:path'
+import { loadOwnModule } from '../../../envs/loading/own-module.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
-import type { Play } from '../../../envs/sample/play.ts'
-import type { Found } from '../../../envs/sample/trials.ts'
-import { loadOwnModule } from '../../../platform/node/modules/own-module.ts'
+import type { Play } from '../../../envs/rehearsal/sample/play.ts'
+import type { Found } from '../../../envs/rehearsal/sample/trials.ts'
 import type { Io } from '../../../session/io.ts'
 import { environmentOptionsOf, type Placed } from '../../../sim/compare/cell.ts'
 import { type Named, playerOf, replayed } from './sample.ts'

@@ -8,8 +8,8 @@
  */
 import { realpathSync } from 'node:fs'
 import { relative } from 'node:path'
-import { SHOWN_NAMES_MAX } from '../../../envs/files/limits.ts'
-import { foundText } from '../../../envs/sample/texts.ts'
+import { SHOWN_NAMES_MAX } from '../../../envs/identity/files/limits.ts'
+import { foundText } from '../../../envs/rehearsal/sample/texts.ts'
 import type { Job, Objection, Place } from '../../../launch/slots/machines.ts'
 import type { Task } from '../../../launch/task.ts'
 import { terminalSafe } from '../../../observe/format.ts'

@@ -1,12 +1,12 @@
 /** Lists the files from which a compared environment takes its task, as far as creating and resetting one instance shows them. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, extname, join, parse, posix, relative, resolve, sep } from 'node:path'
-import { SkippedFolders } from '../../../envs/files/counted.ts'
-import { isOutput } from '../../../envs/files/listing.ts'
-import type { FileChoice, UsedFiles } from '../../../envs/files/used.ts'
+import type { FileChoice, UsedFiles } from '../../../envs/contract/used-files.ts'
+import { SkippedFolders } from '../../../envs/identity/files/counted.ts'
+import { isOutput } from '../../../envs/identity/files/listing.ts'
+import { listedFolders } from '../../../envs/loading/listed-folders.ts'
 import type { Task } from '../../../launch/task.ts'
 import { slashed } from '../../../launch/tree.ts'
-import { listedFolders } from '../../../platform/node/modules/listed-folders.ts'
 
 export interface Inputs {
   /** The files that a host would get. Each absolute path is listed under the absolute place at which a copy expects that file. */

@@ -3,11 +3,11 @@
  * for is private, because it includes the sample and digests of secrets, so it lies in the runs' folder and not in the results file.
  */
 import { randomBytes } from 'node:crypto'
-import { coverage } from '../../../envs/sample/compare.ts'
-import { decodeSample, encodeSample } from '../../../envs/sample/format.ts'
-import type { Play } from '../../../envs/sample/play.ts'
-import { foundText } from '../../../envs/sample/texts.ts'
-import type { PlayApart } from '../../../envs/sample/trials.ts'
+import { coverage } from '../../../envs/rehearsal/sample/compare.ts'
+import { decodeSample, encodeSample } from '../../../envs/rehearsal/sample/format.ts'
+import type { Play } from '../../../envs/rehearsal/sample/play.ts'
+import { foundText } from '../../../envs/rehearsal/sample/texts.ts'
+import type { PlayApart } from '../../../envs/rehearsal/sample/trials.ts'
 import type { Storage } from '../../../ports/storage.ts'
 import { parsedJson } from '../../../util/json.ts'
 import { newSample, replayed } from './sample.ts'

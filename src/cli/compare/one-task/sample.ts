@@ -1,14 +1,14 @@
-/** Records and plays the sample (envs/sample) by which a comparison recognises its environment, in its own process and in those of its runs. */
+/** Records and plays the sample (envs/rehearsal/sample) by which a comparison recognises its environment, in its own process and in those of its runs. */
 import { join, resolve } from 'node:path'
 import { CLOCK_TICK_MS } from '../../../daemon/sample/limits.ts'
-import { COPIES_FOLDER } from '../../../envs/role.ts'
-import type { Play } from '../../../envs/sample/play.ts'
-import { checkSample, type Found, type PlayApart, recordSample } from '../../../envs/sample/trials.ts'
-import { namedSource } from '../../../envs/source.ts'
-import { systemClock } from '../../../platform/node/clock.ts'
-import { samplePlayer } from '../../../platform/node/threads/sample-thread.ts'
+import { COPIES_FOLDER } from '../../../envs/identity/role.ts'
+import { namedSource } from '../../../envs/identity/source.ts'
+import type { Play } from '../../../envs/rehearsal/sample/play.ts'
+import { checkSample, type Found, type PlayApart, recordSample } from '../../../envs/rehearsal/sample/trials.ts'
+import { samplePlayer } from '../../../platform/node/preflight/sample-thread.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { environmentOptionsOf, type Placed } from '../../../sim/compare/cell.ts'
+import { systemClock } from '../../../util/system-clock.ts'
 
 /** An environment as the comparison has loaded it. A plain Gymnasium id has no module. */
 export interface Named {

@@ -1,8 +1,8 @@
 /** Notes the state of an environment's files and listed folders when a comparison begins, and tells which have changed since. */
 import { readdirSync, statSync } from 'node:fs'
 import { extname } from 'node:path'
-import { fileDigest } from '../../../envs/files/digest.ts'
-import { LISTED_BYTES_MAX } from '../../../envs/files/limits.ts'
+import { fileDigest } from '../../../envs/identity/files/digest.ts'
+import { LISTED_BYTES_MAX } from '../../../envs/identity/files/limits.ts'
 import type { Inputs } from './inputs.ts'
 
 /** A text for each path, which changes with every write. It also changes if a file is edited and then put back. */

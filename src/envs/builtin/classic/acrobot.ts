@@ -4,9 +4,9 @@
  * Runge-Kutta step of 0.2 s in float64; the first state of an episode is rounded to float32.
  */
 import { cos, sin } from '../../../util/maths.ts'
-import type { Picture } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
+import type { Picture } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import { ClassicRows } from './classic-rows.ts'
 
 const TAU = 0.2

@@ -4,10 +4,10 @@
  * Euler step in float64, so positions advance with the old velocities.
  */
 import { cos, cosSmall, sin, sinSmall } from '../../../util/maths.ts'
-import { type NumberOption, readNumbers } from '../../options.ts'
-import { box, type Picture } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
+import { type NumberOption, readNumbers } from '../../contract/options/options.ts'
+import { box, type Picture } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import { ClassicRows } from './classic-rows.ts'
 
 /** The physical constants as options. Gymnasium fixes them at the `initial` values. */

@@ -2,10 +2,10 @@
  * The base of the classic-control environments: each row is one copy of the environment, with a few float64 state variables and its own
  * NumPy-compatible random stream for resets.
  */
-import type { StateArray } from '../../memory.ts'
-import type { Picture } from '../../picture.ts'
-import type { BoxSpace, Space } from '../../types.ts'
-import { Pcg64Rows } from '../pcg64.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import { Pcg64Rows } from '../../contract/pcg64.ts'
+import type { Picture } from '../../contract/picture.ts'
+import type { BoxSpace, Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 
 export abstract class ClassicRows implements Rows {

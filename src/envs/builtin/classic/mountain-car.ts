@@ -7,9 +7,9 @@
  * everything after the first step is float32 arithmetic.
  */
 import { cos, sin } from '../../../util/maths.ts'
-import type { Picture } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { BoxSpace, Space } from '../../types.ts'
+import type { Picture } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { BoxSpace, Space } from '../../contract/types.ts'
 import { ClassicRows } from './classic-rows.ts'
 
 const LEFT = -1.2

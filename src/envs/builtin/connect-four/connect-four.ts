@@ -3,10 +3,10 @@
  * reward 1; a full board is a draw. The observation is [6, 7, 2], top row first: the discs of the player to move, then the other player's.
  * Player 0 begins. A move into a full column, which the mask forbids, loses the game. Nothing is random: seeds change nothing.
  */
-import type { StateArray } from '../../memory.ts'
-import type { Picture, Shape } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import type { Picture, Shape } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 import { CELLS, COLUMNS, connects, EMPTY, landingCell, ROWS } from './board.ts'
 

@@ -7,10 +7,10 @@
  * [size * size] is the diver's cell, one-hot, or all zeros below the last row. The dynamics are deterministic, so seeds have no effect.
  */
 import { seededRandom } from '../../../util/random.ts'
-import type { StateArray } from '../../memory.ts'
-import { box, type Picture, type Shape } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { BoxSpace, Space } from '../../types.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import { box, type Picture, type Shape } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { BoxSpace, Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 import type { DEEP_SEA_OPTIONS } from './options.ts'
 

@@ -1,9 +1,9 @@
 /** KuhnPoker-v0: one hand per episode, with the rules in rules.ts. The player to move sees its own card and the betting only. */
-import type { StateArray } from '../../memory.ts'
-import { box, type Picture, type Shape } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
-import { Pcg64Rows } from '../pcg64.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import { Pcg64Rows } from '../../contract/pcg64.ts'
+import { box, type Picture, type Shape } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 import { actionOf, after, CARDS, isOver, moverOf, movesOf, NO_MOVES, OBSERVATION_SIZE, observe, payoff } from './rules.ts'
 

@@ -7,10 +7,10 @@
  * above 0, and the side engines, which fire beyond +-0.5. Unlike in Gymnasium, observations are clipped to the bounds of their space.
  */
 
-import { box, type Picture } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
-import { Pcg64Rows } from '../pcg64.ts'
+import { Pcg64Rows } from '../../contract/pcg64.ts'
+import { box, type Picture } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 import { HEIGHT, LanderWorld, PAD_HEIGHT, WIDTH } from './lander-world.ts'
 

@@ -6,10 +6,10 @@
  * With probability `stickyProbability`, the previous action is repeated. The previous action starts as noop and carries over between
  * episodes.
  */
-import type { StateArray } from '../../memory.ts'
-import { box, type Picture, type Shape } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { BoxSpace, Space } from '../../types.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import { box, type Picture, type Shape } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { BoxSpace, Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 import { NOOP } from './actions.ts'
 

@@ -4,9 +4,9 @@
  * so episodes are truncated at 10,000 steps here.
  */
 import { GrapevineError } from '../../../util/errors.ts'
-import { readOptions } from '../../options.ts'
-import type { EnvironmentSpec } from '../../types.ts'
-import { Pcg64Rows } from '../pcg64.ts'
+import { readOptions } from '../../contract/options/options.ts'
+import { Pcg64Rows } from '../../contract/pcg64.ts'
+import type { EnvironmentSpec } from '../../contract/types.ts'
 import { singleOf, vectorOf } from '../rows.ts'
 import { ALL_ACTIONS, DOWN, FIRE, LEFT, NOOP, RIGHT, UP } from './actions.ts'
 import { type GameName, makeGame } from './games.ts'

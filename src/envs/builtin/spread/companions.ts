@@ -3,7 +3,7 @@
  * (heuristic.ts). The spaces are those of one row of the vector form, so a policy trained on the vector form can play here.
  */
 
-import { sizeOf } from '../../spaces.ts'
+import { sizeOf } from '../../contract/spaces.ts'
 import type { Rows } from '../rows.ts'
 import { coverLandmark } from './heuristic.ts'
 import { AGENTS } from './spread.ts'

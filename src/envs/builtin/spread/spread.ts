@@ -7,11 +7,11 @@
  * stand at +-1.5. An agent observes its velocity and position, then the landmarks and the other agents relative to itself, both in a fixed
  * order. The mean return over 1,280 episodes is -56.2 +- 0.5 for a random policy, and -17.3 +- 0.5 for the scripted policy in heuristic.ts.
  */
-import type { StateArray } from '../../memory.ts'
-import type { Picture, Shape } from '../../picture.ts'
-import { boxSpace } from '../../spaces.ts'
-import type { Space } from '../../types.ts'
-import { Pcg64Rows } from '../pcg64.ts'
+import type { StateArray } from '../../contract/memory.ts'
+import { Pcg64Rows } from '../../contract/pcg64.ts'
+import type { Picture, Shape } from '../../contract/picture.ts'
+import { boxSpace } from '../../contract/spaces.ts'
+import type { Space } from '../../contract/types.ts'
 import type { Rows } from '../rows.ts'
 
 export const AGENTS = 3

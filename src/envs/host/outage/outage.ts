@@ -4,7 +4,7 @@
  * thread's training environments share one `Outage`.
  */
 import { GrapevineError } from '../../../util/errors.ts'
-import { ENVIRONMENT_RECOVERED_STEPS, OUTAGE_PAUSE_MS } from '../../limits.ts'
+import { ENVIRONMENT_RECOVERED_STEPS, OUTAGE_PAUSE_MS } from '../../contract/limits.ts'
 import { mayPass, nextPauseMs } from './schedule.ts'
 
 /** What the platform provides to a thread that may wait. */

@@ -1,6 +1,6 @@
 /** Decides which failures of an environment are worth waiting out, and how long to pause before each attempt to make it again. */
 import { GrapevineError } from '../../../util/errors.ts'
-import { OUTAGE_MS, OUTAGE_PAUSE_MS, OUTAGE_PAUSE_SHARE } from '../../limits.ts'
+import { OUTAGE_MS, OUTAGE_PAUSE_MS, OUTAGE_PAUSE_SHARE } from '../../contract/limits.ts'
 
 /** The errors with which an environment fails to step, reset, be created or be imported. */
 const FAILURES = ['environment_failed', 'environment_module', 'python_package_missing']

@@ -3,10 +3,10 @@
  * step would count as an episode, and a hundred empty episodes can pass for a solved task where rewards are negative.
  */
 import { seededRandom } from '../../../util/random.ts'
-import { allocateBuffers } from '../../buffers.ts'
-import { ENVIRONMENT_FAULTS_MAX } from '../../limits.ts'
-import { choicesOf, randomActions } from '../../spaces.ts'
-import type { VectorEnvironment } from '../../types.ts'
+import { allocateBuffers } from '../../contract/buffers.ts'
+import { ENVIRONMENT_FAULTS_MAX } from '../../contract/limits.ts'
+import { choicesOf, randomActions } from '../../contract/spaces.ts'
+import type { VectorEnvironment } from '../../contract/types.ts'
 
 /**
  * Resets `vector`, and steps it until a step has no fault or the vector has survived more faults than a broken one would. Throws

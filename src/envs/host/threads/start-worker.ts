@@ -7,10 +7,10 @@ import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { ownEntry } from '../../../util/own-files.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { shareFlagTurns } from '../../../util/threads/v8-flags.ts'
-import { closeAtExit } from '../../life/instances.ts'
-import { withInstances } from '../../life/threads.ts'
+import { closeAtExit } from '../life/instances.ts'
+import { withInstances } from '../life/threads.ts'
 
-/** The entries whose threads only check an environment. Ctrl-C does not wait long for them (envs/life/threads.ts). */
+/** The entries whose threads only check an environment. Ctrl-C does not wait long for them (envs/host/life/threads.ts). */
 const CHECKS = ['preflight-worker', 'network-preflight-worker', 'sample-worker', 'files-worker']
 
 /** `entry` is the name of a file in this folder, or a path below `src`, without its extension. */

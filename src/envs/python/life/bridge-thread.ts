@@ -4,11 +4,8 @@
  */
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { newWorker } from '../../../util/threads/new-worker.ts'
+import type { Link } from '../../host/threads/link.ts'
 import { WORKER } from '../files.ts'
-import type { WorkersJob } from '../worker.ts'
-import type { DescribeJob } from './serve-description.ts'
-
-export type BridgeJob = WorkersJob | DescribeJob
 
 const preloaded: Worker[] = []
 let keepsProcess = false
@@ -48,7 +45,7 @@ export function endBridgeAhead(): void {
  * Gives `job` to a bridge thread, and transfers the ports of its links. The thread does not keep the process alive, even if the
  * environment is never closed.
  */
-export function startBridgeThread(job: BridgeJob): Worker {
+export function startBridgeThread(job: { readonly links: readonly Link[] }): Worker {
   const worker = preloaded.shift() ?? loadingThread()
   worker.postMessage(
     job,

@@ -4,22 +4,23 @@
  */
 
 import { isMainThread } from 'node:worker_threads'
+import { untilCtrlC } from '../../host/life/ctrl-c.ts'
+import { beforeCall } from '../../host/life/instances.ts'
+import { CLOSE_TIMEOUT_MS, FORK_TIMEOUT_MS } from '../../host/life/limits.ts'
+import { countOpen } from '../../host/life/threads.ts'
 import { Connection, newLink } from '../../host/threads/connection.ts'
-import { untilCtrlC } from '../../life/ctrl-c.ts'
-import { beforeCall } from '../../life/instances.ts'
-import { CLOSE_TIMEOUT_MS, FORK_TIMEOUT_MS } from '../../life/limits.ts'
-import { countOpen } from '../../life/threads.ts'
 import { THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from '../limits.ts'
 import { noAnswer } from '../tasks/refusals.ts'
 import { isProcessKept, returnBridgeThread, startBridgeThread } from './bridge-thread.ts'
-import type { Described, Question } from './serve-description.ts'
+import type { Described, DescribeJob, Question } from './serve-description.ts'
 
 /** Blocks until the instance is closed again. Throws the errors of `describe`. */
 export function askPython(question: Question): Described {
   const { id, options } = question
   const limitMs = THREAD_START_TIMEOUT_MS + FORK_TIMEOUT_MS + 2 * (options.startTimeoutMs + CLOSE_TIMEOUT_MS) + WORKER_GRACE_MS
   const [{ near, far }, keepsProcess] = [newLink(), isProcessKept()]
-  const thread = startBridgeThread({ describes: question, keepsProcess, links: [far] })
+  const job: DescribeJob = { describes: question, keepsProcess, links: [far] }
+  const thread = startBridgeThread(job)
   const connection = new Connection(near, (_, waitedMs) => {
     beforeCall()
     if (waitedMs >= limitMs) throw noAnswer(id, options.python, new Error('gave no answer'))

@@ -1,5 +1,5 @@
 /** Ends a Python worker process. */
-import { CLOSE_TIMEOUT_MS } from '../../life/limits.ts'
+import { CLOSE_TIMEOUT_MS } from '../../host/life/limits.ts'
 import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS } from '../limits.ts'
 
 /**

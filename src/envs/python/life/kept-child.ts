@@ -2,8 +2,9 @@
  * Lets a bridge thread keep one Python process without instances between two jobs, so that a rehearsal imports the environment only once
  * (`keepPythonProcess` in bridge-thread.ts).
  */
+
+import type { PythonTask } from '../../identity/python-names.ts'
 import type { PythonChild } from '../child.ts'
-import type { PythonTask } from '../tasks/names.ts'
 import type { BridgeOptions } from '../tasks/options.ts'
 
 /** What a process has imported, and how it was started. */

@@ -1,8 +1,9 @@
 /** The bridge thread's side of describing.ts. */
+
+import type { CallTimes } from '../../contract/step-cost.ts'
 import { failure, type Link, OPENING, type Reply, respond } from '../../host/threads/link.ts'
-import type { CallTimes } from '../../step-cost.ts'
+import type { PythonTask } from '../../identity/python-names.ts'
 import { ChildFailure, PythonChild } from '../child.ts'
-import type { PythonTask } from '../tasks/names.ts'
 import type { BridgeOptions } from '../tasks/options.ts'
 import { noAnswer } from '../tasks/refusals.ts'
 import { keepSpare, leaveChild, takeKeptChild } from './kept-child.ts'

@@ -4,8 +4,8 @@
  * running.
  */
 
-import { CLOSE_TIMEOUT_MS } from '../../life/limits.ts'
-import { HAS_WARDENS } from '../../life/warden.ts'
+import { CLOSE_TIMEOUT_MS } from '../../host/life/limits.ts'
+import { HAS_WARDENS } from '../../host/life/warden.ts'
 import { oneThreadEach } from '../blas.ts'
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Starts workers by forking a template process that has already imported Gymnasium (bridge/python/grapevine_bridge/life/template.py). That
+ * Starts workers by forking a template process that has already imported Gymnasium (python/server/grapevine_bridge/life/template.py). That
  * takes a few milliseconds per worker instead of a third of a second. The main thread starts the template, and threads that it starts later
  * can use it. If the template is missing, fails or is late, Python is started normally. Linux only: Windows cannot fork, and macOS's system
  * libraries are not fork-safe.
@@ -14,10 +14,10 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { temporaryFolder } from '../../../util/temporary-folder.ts'
-import { closeAtExit } from '../../life/instances.ts'
-import { FORK_TIMEOUT_MS, TEMPLATE_POLL_MS, TEMPLATE_START_MS } from '../../life/limits.ts'
-import { openInProcess } from '../../life/threads.ts'
-import { newMark } from '../../life/warden.ts'
+import { closeAtExit } from '../../host/life/instances.ts'
+import { FORK_TIMEOUT_MS, TEMPLATE_POLL_MS, TEMPLATE_START_MS } from '../../host/life/limits.ts'
+import { openInProcess } from '../../host/life/threads.ts'
+import { newMark } from '../../host/life/warden.ts'
 import { defaultPython } from '../command.ts'
 import { SCRIPT } from '../files.ts'
 import { openPipe, type Pipe } from '../pipe.ts'

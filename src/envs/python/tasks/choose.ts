@@ -5,11 +5,11 @@
 import { resolve } from 'node:path'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
-import { fileDigest } from '../../files/digest.ts'
-import { DIGEST_DIGITS } from '../../files/limits.ts'
-import { gymnasiumId, namedSource } from '../../source.ts'
+import { fileDigest } from '../../identity/files/digest.ts'
+import { DIGEST_DIGITS } from '../../identity/files/limits.ts'
+import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, wordsOf } from '../../identity/python-names.ts'
+import { gymnasiumId, namedSource } from '../../identity/source.ts'
 import { describe } from './description.ts'
-import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, wordsOf } from './names.ts'
 import { readBridgeOptions } from './options.ts'
 
 /**

@@ -5,17 +5,17 @@
  */
 
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { noteOutputs } from '../../files/listing.ts'
-import { PARTS_LEFT_OUT } from '../../fit/order.ts'
-import { mayProbe } from '../../grants.ts'
-import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
-import { declaredSingle } from '../../life/single.ts'
-import { claimIndex, releaseIndex } from '../../life/threads.ts'
-import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../max-rows.ts'
+import { USE, useOf, withIndex, withRole } from '../../contract/options/indexed.ts'
+import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../contract/options/max-rows.ts'
+import { PARTS_LEFT_OUT } from '../../contract/options/order.ts'
+import { mayProbe } from '../../host/grants.ts'
+import { declaredSingle } from '../../host/life/single.ts'
+import { claimIndex, releaseIndex } from '../../host/life/threads.ts'
+import { noteOutputs } from '../../identity/files/listing.ts'
+import { type PythonTask, wordsOf } from '../../identity/python-names.ts'
 import { withCopiesFolder } from '../file-copies.ts'
 import { askPython } from '../life/describing.ts'
 import { type Description, readDescription } from './form.ts'
-import { type PythonTask, wordsOf } from './names.ts'
 import type { BridgeOptions } from './options.ts'
 
 /** The key under which descriptions are cached. A new thread inherits those that are known when it starts. */

@@ -6,10 +6,10 @@ import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { product } from '../../../util/shapes.ts'
-import type { UsedFiles } from '../../files/used.ts'
-import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
-import { type CallTimes, stepCostOf } from '../../step-cost.ts'
-import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../types.ts'
+import { OBSERVATION_NUMBERS_MAX } from '../../contract/limits.ts'
+import { type CallTimes, stepCostOf } from '../../contract/step-cost.ts'
+import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../contract/types.ts'
+import type { UsedFiles } from '../../contract/used-files.ts'
 
 /** The part of a description that a worker process repeats after creating its environments, so that the two can be compared. */
 export interface Form {

@@ -6,17 +6,17 @@
  */
 
 import type { InstanceUse } from '../../../ports/files.ts'
-import { useOf } from '../../indexed.ts'
-import { STEP_TIMEOUT_MS } from '../../life/limits.ts'
-import { wrongOption } from '../../options.ts'
-import { RULE } from '../../rules/option.ts'
-import { RESTS } from '../../singles/resting.ts'
-import { rangesOf } from '../../singles/varying.ts'
-import { hasTrials, withoutTrials } from '../../trials/option.ts'
+import { useOf } from '../../contract/options/indexed.ts'
+import { FIRST_ENVIRONMENT, RESTS } from '../../contract/options/internal.ts'
+import { wrongOption } from '../../contract/options/options.ts'
+import { rangesOf } from '../../contract/options/ranges.ts'
+import { hasTrials, withoutTrials } from '../../contract/options/trials.ts'
+import { STEP_TIMEOUT_MS } from '../../host/life/limits.ts'
+import type { Argument } from '../../identity/arguments/kinds.ts'
+import { ATTRIBUTES_FILE } from '../../identity/attributes.ts'
+import { RULE } from '../../identity/rule.ts'
 import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS } from '../limits.ts'
-import { ATTRIBUTES_FILE } from './attributes.ts'
-import { FIRST_ENVIRONMENT } from './first-environment.ts'
 
 export interface BridgeOptions {
   /** The command that starts Python 3. It must never be taken from another machine. */
@@ -51,7 +51,7 @@ export interface BridgeOptions {
   readonly attributesFile?: string
   /** The user's rule, which then chooses the actions. */
   readonly rule?: string
-  /** Set if an instance rests after an episode (envs/singles/resting.ts). */
+  /** Set if an instance rests after an episode (envs/javascript/wrappers/resting.ts). */
   readonly rests?: true
   readonly use: InstanceUse
   /** Keyword arguments of the environment. */
@@ -66,9 +66,6 @@ export const SEPARATE_RANDOM = 'separate random'
 
 /** The option name for `hashSeed`. It contains a space, so it cannot clash with a keyword argument. */
 export const HASH_SEED = 'hash seed'
-
-/** A JSON value. */
-export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
 /**
  * Separates the bridge's own options from the environment's arguments, which the environment itself accepts or rejects. Throws the error

@@ -4,9 +4,9 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
 import { userShell } from '../../../util/shell/user-shell.ts'
-import { tooManyRows } from '../../max-rows.ts'
-import { pettingZooMeant } from '../../pettingzoo-names.ts'
-import { gymnasiumId, namedSource } from '../../source.ts'
+import { tooManyRows } from '../../contract/options/max-rows.ts'
+import { pettingZooMeant } from '../../identity/pettingzoo-names.ts'
+import { gymnasiumId, namedSource } from '../../identity/source.ts'
 
 /** The error for a Python command that could not be started. */
 export function startFailure(id: string, python: string, error: Error): GrapevineError {

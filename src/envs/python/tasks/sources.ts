@@ -1,13 +1,14 @@
 /**
  * The files that a custom Python environment uses, which peers compare. The Python process that first inspects the environment reports them
- * (bridge/python/grapevine_bridge/files.py).
+ * (python/server/grapevine_bridge/files.py).
  */
-import { pickleOrigin } from '../../files/digest.ts'
-import { DIGEST_DIGITS } from '../../files/limits.ts'
-import { pickleDigests, rawDigests } from '../../files/upgrade-digests.ts'
-import type { FileSource } from '../../files/used.ts'
+
+import type { FileSource } from '../../contract/used-files.ts'
+import { pickleOrigin } from '../../identity/files/digest.ts'
+import { DIGEST_DIGITS } from '../../identity/files/limits.ts'
+import { pickleDigests, rawDigests } from '../../identity/files/upgrade-digests.ts'
+import { type PythonTask, versionOf } from '../../identity/python-names.ts'
 import type { Description } from './form.ts'
-import { type PythonTask, versionOf } from './names.ts'
 
 export function pythonSources(task: PythonTask, described: (options: Readonly<Record<string, unknown>>) => Description): FileSource {
   return {

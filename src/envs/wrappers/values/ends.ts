@@ -2,12 +2,13 @@
  * Tracks how the episodes of one vector environment end, without changing any flag. This module finds out whether a policy may influence an
  * episode's length, and warns the user if the environment seems to report `truncated` where it means `terminated`.
  */
-import { wasIdle } from '../../agents/team-rows.ts'
-import type { StateArray } from '../../memory.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
+
+import type { StateArray } from '../../contract/memory.ts'
+import { spansOf } from '../../contract/spans.ts'
+import { wasIdle } from '../../contract/team-rows.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../contract/types.ts'
 import type { Training } from '../layer.ts'
 import type { RunningMoments } from '../moments.ts'
-import { spansOf } from '../spans.ts'
 import { LastObservations } from './last-observations.ts'
 import { watchedElements, writeSample } from './steps-left.ts'
 

@@ -2,9 +2,10 @@
  * The wrapper normaliseValues. It keeps the statistics with which a learner normalises its value targets (units.ts), so that the
  * scale and offset of rewards do not matter. Rewards pass unchanged. Outside training, the wrapper only holds its statistics.
  */
-import { wasIdle } from '../../agents/team-rows.ts'
-import { readOptions, wrongOption } from '../../options.ts'
-import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
+
+import { readOptions, wrongOption } from '../../contract/options/options.ts'
+import { wasIdle } from '../../contract/team-rows.ts'
+import type { VectorBuffers, VectorEnvironment } from '../../contract/types.ts'
 import { type Layer, overlay, type WrapContext } from '../layer.ts'
 import { EpisodeEnds } from './ends.ts'
 import { ValueNormaliser } from './normaliser.ts'

@@ -9,7 +9,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
-import type { Space } from '../../../envs/types.ts'
+import type { Space } from '../../../envs/contract/types.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
 import { sumOf } from '../../../util/numbers.ts'

@@ -4,7 +4,7 @@
  * other minibatches are still used. In a group, and among a peer's shards, every gradient is averaged before its step.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
-import type { Space } from '../../../envs/types.ts'
+import type { Space } from '../../../envs/contract/types.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { LaggingActor } from '../../collect/lagging-actor.ts'
 import type { Tempo } from '../../collect/tempo.ts'

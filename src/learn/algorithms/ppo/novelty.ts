@@ -3,7 +3,7 @@
  * rewards, so it has no unit, and neither the critic nor a reported return contains it. [Episodic novelty: Wang et al. 2023, "Revisiting
  * Intrinsic Reward for Exploration in Procedurally Generated Environments"]
  */
-import type { Span } from '../../../envs/wrappers/spans.ts'
+import type { Span } from '../../../envs/contract/spans.ts'
 import type { Episodes } from '../../collect/episodes.ts'
 import type { ObservationRows } from '../../collect/observation-rows.ts'
 import type { Trajectory } from '../../maths/returns.ts'

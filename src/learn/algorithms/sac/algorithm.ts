@@ -9,7 +9,7 @@
  */
 
 import type { Critics, EngineNetwork } from '../../../engines/engine.ts'
-import type { BoxSpace } from '../../../envs/types.ts'
+import type { BoxSpace } from '../../../envs/contract/types.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'

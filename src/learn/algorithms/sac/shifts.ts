@@ -2,8 +2,9 @@
  * Random shifts of the camera images in SAC's batches, so that the encoder does not learn its replay buffer by heart. The frames of a stack
  * move together, and the pixels at the edges are repeated. [DrQ: Kostrikov et al. 2020, arXiv 2004.13649]
  */
-import type { BoxSpace } from '../../../envs/types.ts'
-import { isCamera, spansOf } from '../../../envs/wrappers/spans.ts'
+
+import { isCamera, spansOf } from '../../../envs/contract/spans.ts'
+import type { BoxSpace } from '../../../envs/contract/types.ts'
 import type { SeededRandom } from '../../../util/random.ts'
 
 /**

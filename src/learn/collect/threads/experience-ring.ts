@@ -7,7 +7,7 @@
  * in a table after the rollouts, with one entry per row.
  */
 
-import { InfoTable, infoTableBytes } from '../../../envs/infos/table.ts'
+import { InfoTable, infoTableBytes } from '../../../envs/contract/infos/table.ts'
 import { ROLLOUTS_AHEAD } from '../../limits.ts'
 import { Experience, type ExperienceShape, experienceBytes } from '../experience.ts'
 import { waitWhile } from './waiting.ts'

@@ -3,7 +3,7 @@
  * crash. The actor writes the samples that its normalisers have seen since its last turn, and its oldest pending warning about the
  * environment. The learner adds those samples to its own normalisers, and writes back the totals with which the actor normalises.
  */
-import type { Warn } from '../../../envs/types.ts'
+import type { Warn } from '../../../envs/contract/types.ts'
 import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 
 /** The words at the start of the buffer: whose turn it is, and the length of the warning in bytes. */

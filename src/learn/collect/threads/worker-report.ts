@@ -6,9 +6,9 @@
  * and read; then a table with each slot's info.
  */
 
-import { type FinalInfo, RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
-import { InfoTable, infoTableBytes } from '../../../envs/infos/table.ts'
-import type { TeamStep } from '../../../envs/types.ts'
+import { InfoTable, infoTableBytes } from '../../../envs/contract/infos/table.ts'
+import { type FinalInfo, RunningEpisodes } from '../../../envs/contract/running-episodes.ts'
+import type { TeamStep } from '../../../envs/contract/types.ts'
 import type { EpisodeInfo } from '../../../ports/info.ts'
 import { EPISODES_AHEAD } from '../../limits.ts'
 import type { EpisodeRecord } from '../collector.ts'

@@ -3,7 +3,7 @@
  * `logits`, and one Gaussian head for the continuous components. The heads are independent, so their log-probabilities and entropies add
  * up. An action row has the discrete components first.
  */
-import type { CompositeSpace } from '../../../envs/types.ts'
+import type { CompositeSpace } from '../../../envs/contract/types.ts'
 import type { Random } from '../../../ports/random.ts'
 import { CategoricalHead } from './categorical.ts'
 import { GaussianHead } from './gaussian.ts'

@@ -2,7 +2,7 @@
  * Keeps a Gaussian policy able to learn, by changing the gradient of its outputs `mean` and `logStd`. Without noise, or with a mean so far
  * beyond a bound that every sample is clipped, all actions are the same, and no reward can point to a better action.
  */
-import type { Space } from '../../../envs/types.ts'
+import type { Space } from '../../../envs/contract/types.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { exp } from '../../../util/maths.ts'
 import type { Outputs } from './head.ts'

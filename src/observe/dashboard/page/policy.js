@@ -8,7 +8,7 @@ import { mean, short } from '../../charts/numbers.js'
 import { follow } from './connection.js'
 
 /** @typedef {import('../../../ports/play.ts').PlayFrame} PlayFrame */
-/** @typedef {import('../../../envs/picture.ts').Picture} Picture */
+/** @typedef {import('../../../envs/contract/picture.ts').Picture} Picture */
 
 const card = byId('policy-card')
 const canvas = /** @type {HTMLCanvasElement} */ (byId('policy'))
@@ -165,7 +165,7 @@ export class Policy {
   }
 }
 
-/** @typedef {import('../../../envs/picture.ts').PixelShape} PixelShape */
+/** @typedef {import('../../../envs/contract/picture.ts').PixelShape} PixelShape */
 
 /** Pictures that were drawn elsewhere, ready for the canvas. @type {WeakMap<PixelShape, ImageBitmap>} */
 const bitmaps = new WeakMap()

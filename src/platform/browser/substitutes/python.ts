@@ -1,5 +1,5 @@
 /** Browser substitute for Python environments. A tab has no interpreter, so this throws `needs_python`. */
-import type { EnvironmentSpec } from '../../../envs/types.ts'
+import type { EnvironmentSpec } from '../../../envs/contract/types.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 
 export function gymEnvironment(id: string): EnvironmentSpec {

@@ -1,4 +1,4 @@
-/** Replaces envs/life/single.ts. A browser has only built-in environments, which may have any number of instances. */
+/** Replaces envs/host/life/single.ts. A browser has only built-in environments, which may have any number of instances. */
 export function declaredSingle(): null {
   return null
 }

@@ -4,15 +4,16 @@
  * learned from, nor are steps taken while the agent is too far ahead of the learner.
  */
 
-import type { ToldPolicy } from '../../../envs/agents/channel.ts'
-import { readInfo } from '../../../envs/infos/read.ts'
-import { statedFlags } from '../../../envs/module/masks.ts'
-import { sampleAction } from '../../../envs/spaces.ts'
-import { policyOf, type TrainedPolicy } from '../../../policies/trained-policy.ts'
+import { readInfo } from '../../../envs/contract/infos/read.ts'
+import { sampleAction } from '../../../envs/contract/spaces.ts'
+import { statedFlags } from '../../../envs/javascript/adapting/masks.ts'
+import type { ToldPolicy } from '../../../envs/loading/program/channel.ts'
+import type { Episode, Episodes } from '../../../envs/loading/program/episodes.ts'
+import type { AgentTask } from '../../../envs/loading/program/task.ts'
+import { type Pass, policyOf, type TrainedPolicy } from '../../../policies/trained-policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
-import type { Episode, Episodes } from './episodes.ts'
-import type { AgentTask } from './task.ts'
+import { kernelPasses } from '../kernel-pass.ts'
 
 export interface StepFeedback {
   /** The reward for the previous action. It is added to any amounts passed to `reward()`. */
@@ -102,7 +103,7 @@ export class ExternalAgent {
     if (told === null || told === this.#published) return this.#policy
     if (this.#published === null) this.#random = seededRandom(told.seed, 'agent', this.#number)
     this.#published = told
-    const pass = this.#episodes.passOf(told)
+    const pass = passOf(this.#episodes, told)
     this.#policy = policyOf(told, { pass, random: this.#random, after: this.#policy })
     return this.#policy
   }
@@ -110,4 +111,13 @@ export class ExternalAgent {
   #randomAction(mask: Uint8Array | null): number | Float32Array {
     return sampleAction(this.#task.acted.space, this.#random, mask ?? undefined)
   }
+}
+
+/** Makes the passes of a large network, which all agents of a task share. */
+const passes = new WeakMap<Episodes, ReturnType<typeof kernelPasses>>()
+
+/** A pass on the kernels with the parameters of `policy`, or undefined for a small network. */
+function passOf(episodes: Episodes, policy: ToldPolicy): Pass | undefined {
+  if (!passes.has(episodes)) passes.set(episodes, kernelPasses(policy))
+  return passes.get(episodes)?.(policy.parameters)
 }

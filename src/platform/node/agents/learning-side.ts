@@ -5,15 +5,15 @@
 
 import { actingPart, layout } from '../../../engines/layout/layout.ts'
 import { findOwnModel } from '../../../engines/own-models.ts'
-import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/agents/channel.ts'
-import { namedSource } from '../../../envs/source.ts'
+import { namedSource } from '../../../envs/identity/source.ts'
+import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/loading/program/channel.ts'
+import { PUBLISHING_SHARE } from '../../../envs/loading/program/limits.ts'
+import { lineOf } from '../../../envs/loading/program/task.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { policyFacts } from '../../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
-import { PUBLISHING_SHARE } from './limits.ts'
-import { lineOf } from './task.ts'
 
 export interface LearningSide {
   /** Sends the current policy to the agents before an update, unless that would take more than PUBLISHING_SHARE of the learner's time. */

@@ -4,16 +4,15 @@
  */
 import { once } from 'node:events'
 import { parentPort } from 'node:worker_threads'
-import type { BridgeJob } from '../../../envs/python/life/bridge-thread.ts'
-import { serveDescription } from '../../../envs/python/life/serve-description.ts'
-import { serveWorkers } from '../../../envs/python/worker.ts'
+import { type DescribeJob, serveDescription } from '../../../envs/python/life/serve-description.ts'
+import { serveWorkers, type WorkersJob } from '../../../envs/python/worker.ts'
 
 // This avoids top-level `await`, because in the published package another file imports this module. With top-level `await`, Node 22 would
 // abort the whole process if the thread were terminated just as this module finishes.
 void serve()
 
 async function serve(): Promise<void> {
-  const [job] = (await once(parentPort!, 'message')) as [BridgeJob]
+  const [job] = (await once(parentPort!, 'message')) as [WorkersJob | DescribeJob]
   if ('describes' in job) await serveDescription(job)
   else serveWorkers(job)
   if (job.keepsProcess) void serve()

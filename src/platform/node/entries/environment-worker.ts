@@ -5,6 +5,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { closeAtExit, watchCalls } from '../../../envs/host/life/instances.ts'
 import type { Notice } from '../../../envs/host/protocol.ts'
 import type { Opened, WorkerJob } from '../../../envs/host/threads/channels.ts'
 import {
@@ -20,13 +21,12 @@ import {
   STEPS,
   setLife,
 } from '../../../envs/host/threads/link.ts'
-import { closeAtExit, watchCalls } from '../../../envs/life/instances.ts'
+import { registerOwnModule } from '../../../envs/loading/own-module.ts'
 import { instanceServer } from '../../../envs/registry.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { passPrintsOn } from '../../../util/prints.ts'
 import { withSharedArrays } from '../../../util/threads/shared.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
-import { registerOwnModule } from '../modules/own-module.ts'
 import { lowerPriority } from '../priority.ts'
 
 const link = workerData as WorkerJob & Link

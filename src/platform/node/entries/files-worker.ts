@@ -4,15 +4,15 @@
  */
 
 import { workerData } from 'node:worker_threads'
-import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
+import { withoutTrials } from '../../../envs/contract/options/trials.ts'
+import { asProgram } from '../../../envs/host/life/instances.ts'
 import { ENDED, type Link, OPENING, respond, setLife } from '../../../envs/host/threads/link.ts'
-import { asProgram } from '../../../envs/life/instances.ts'
-import { moduleParts, registerModule } from '../../../envs/module/module.ts'
+import { TRACKING_ATTEMPTS } from '../../../envs/identity/files/limits.ts'
+import { glanceAt } from '../../../envs/loading/glance.ts'
+import { moduleParts, registerModule } from '../../../envs/loading/register.ts'
+import { importOwn } from '../../../envs/loading/sources.ts'
+import { type FilesJob, watchUsedFiles } from '../../../envs/loading/used-files.ts'
 import { makeVectorEnv } from '../../../envs/registry.ts'
-import { withoutTrials } from '../../../envs/trials/option.ts'
-import { glanceAt } from '../modules/glance.ts'
-import { importOwn } from '../modules/sources.ts'
-import { type FilesJob, watchUsedFiles } from '../modules/used-files.ts'
 
 const { file, options, isRemote, ...link } = workerData as FilesJob & Link
 

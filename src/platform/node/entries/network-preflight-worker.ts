@@ -7,8 +7,8 @@ import { tryOut } from '../../../engines/own-preflight.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
 import type { BackendName, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
-import { buildOwnNetwork, importNetworkModule } from '../modules/own-network.ts'
-import { enter } from '../threads/preflight-protocol.ts'
+import { buildOwnNetwork, importNetworkModule } from '../own-network.ts'
+import { enter } from '../preflight/protocol.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 const stage: Int32Array = workerData

@@ -1,18 +1,18 @@
 /**
  * Entry point of the thread that holds the instances of an asynchronous environment module. It answers the calls of its client, which is
- * the thread that started it (see modules/remote/protocol.ts).
+ * the thread that started it (see envs/loading/remote/protocol.ts).
  */
 
 import { workerData } from 'node:worker_threads'
+import { asProgram, keepOpen } from '../../../envs/host/life/instances.ts'
+import { ENDING_POLL_MS } from '../../../envs/host/life/limits.ts'
+import { isLeaving } from '../../../envs/host/life/threads.ts'
 import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from '../../../envs/host/threads/link.ts'
-import { asProgram, keepOpen } from '../../../envs/life/instances.ts'
-import { ENDING_POLL_MS } from '../../../envs/life/limits.ts'
-import { isLeaving } from '../../../envs/life/threads.ts'
+import { importedModule } from '../../../envs/loading/own-module.ts'
+import { InstanceOwner } from '../../../envs/loading/remote/owner.ts'
+import { followChance } from '../../../envs/rehearsal/seeded-chance.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { passPrintsOn, showPrinted } from '../../../util/prints.ts'
-import { importedModule } from '../modules/own-module.ts'
-import { InstanceOwner } from '../modules/remote/owner.ts'
-import { followChance } from '../modules/seeded-chance.ts'
 
 const { file, ...link } = workerData as Link & { readonly file: string }
 

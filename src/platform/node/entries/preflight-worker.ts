@@ -4,9 +4,12 @@
  */
 
 import { workerData } from 'node:worker_threads'
-import { mayProbe } from '../../../envs/grants.ts'
-import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
-import type { Options } from '../../../envs/options.ts'
+import type { Options } from '../../../envs/contract/options/options.ts'
+import { mayProbe } from '../../../envs/host/grants.ts'
+import { closeInstances, watchCalls } from '../../../envs/host/life/instances.ts'
+import { namedSource, sourceOf } from '../../../envs/identity/source.ts'
+import type { Glance } from '../../../envs/loading/glance.ts'
+import { awaitingIfNeeded, glanceAtModule, loadOwnModule } from '../../../envs/loading/own-module.ts'
 import { keepPythonProcess, loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
 import { chooseTask } from '../../../envs/python/tasks/choose.ts'
@@ -14,13 +17,10 @@ import { inheritDescriptions, knownDescriptions, timeDescribedTasks } from '../.
 import type { Description } from '../../../envs/python/tasks/form.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { type Alone, type Depth, playAgain, playAlone, playDelay, type Replay } from '../../../envs/rehearsal/plays.ts'
-import { playOnce, type SampleJob } from '../../../envs/sample/play-once.ts'
-import { namedSource, sourceOf } from '../../../envs/source.ts'
-import type { Glance } from '../modules/glance.ts'
-import { awaitingIfNeeded, glanceAtModule, loadOwnModule } from '../modules/own-module.ts'
-import { controlChance } from '../modules/seeded-chance.ts'
-import { examine, type Tried, tryOut } from '../modules/trying.ts'
-import { CALLS, enter, type Preflight, REMOTE, type Stage } from '../threads/preflight-protocol.ts'
+import { playOnce, type SampleJob } from '../../../envs/rehearsal/sample/play-once.ts'
+import { controlChance } from '../../../envs/rehearsal/seeded-chance.ts'
+import { CALLS, enter, type Preflight, REMOTE, type Stage } from '../preflight/protocol.ts'
+import { examine, type Tried, tryOut } from '../preflight/trying.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 const stage: Int32Array = workerData

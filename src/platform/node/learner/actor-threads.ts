@@ -5,10 +5,10 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { TOO_MANY_ROWS } from '../../../envs/contract/options/max-rows.ts'
+import { endThread } from '../../../envs/host/life/threads.ts'
 import { startWorker } from '../../../envs/host/threads/start-worker.ts'
-import { endThread } from '../../../envs/life/threads.ts'
-import { TOO_MANY_ROWS } from '../../../envs/max-rows.ts'
-import { stepPatienceMs } from '../../../envs/source.ts'
+import { stepPatienceMs } from '../../../envs/identity/source.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../../../learn/collect/actors.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { restoredError } from '../../../util/threads/thread-errors.ts'

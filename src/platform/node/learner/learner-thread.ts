@@ -8,13 +8,13 @@
  * different random numbers, and receives the unanswered calls. The learner gives up on an environment that hangs repeatedly with fewer than
  * ENVIRONMENT_RECOVERED_STEPS steps in between. Even then, `saveState` returns the last published state, with new episodes.
  *
- * A thread that waits for its environment (envs/outage) stands in the middle of an iteration for minutes. Meanwhile `Progress.outage` is
+ * A thread that waits for its environment (envs/host/outage) stands in the middle of an iteration for minutes. Meanwhile `Progress.outage` is
  * set, averaging steps are added to snapshots and saved states here, and `reach` and the UNAWAITED calls need no answer.
  */
 
+import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/contract/limits.ts'
 import { isEnvironmentGivenUp } from '../../../envs/host/fault-texts.ts'
-import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
-import { stepPatienceMs } from '../../../envs/source.ts'
+import { stepPatienceMs } from '../../../envs/identity/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName, requireMix } from '../../../learn/calls.ts'
 import { withNewEpisodes } from '../../../learn/new-episodes.ts'
 import { savedCounters } from '../../../learn/state.ts'
@@ -26,8 +26,8 @@ import { follow, unlessAborted } from '../../../util/abort.ts'
 import { checking } from '../../../util/advice.ts'
 import { within } from '../../../util/deadline.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { systemClock } from '../../../util/system-clock.ts'
 import { restoredError } from '../../../util/threads/thread-errors.ts'
-import { systemClock } from '../clock.ts'
 import { CLOSING_MS, LEARNER_ANSWER_MS, LEARNER_HANG_MS, LEARNER_STOP_MS, OUTAGE_ANSWER_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'

@@ -3,9 +3,10 @@
  * settings. If the environment cannot be created as planned, the fallbacks are the manifest's number of instances, and then a single
  * worker.
  */
+
+import { sourceOf } from '../../../envs/identity/source.ts'
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { tooFewWorkersError } from '../../../envs/rehearsal/texts.ts'
-import { sourceOf } from '../../../envs/source.ts'
 import { planMachine } from '../../../learn/machine/plan.ts'
 import { summaryOf } from '../../../learn/machine/summary.ts'
 import type { Learner } from '../../../ports/learner.ts'

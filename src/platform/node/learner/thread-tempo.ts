@@ -1,5 +1,5 @@
 /** The `Tempo` of a learner thread. It spreads the waits for `maxStepsPerSecond` over the steps of a rollout, as a slow simulator does. */
-import { beforeCall } from '../../../envs/life/instances.ts'
+import { beforeCall } from '../../../envs/host/life/instances.ts'
 import type { Tempo } from '../../../learn/collect/tempo.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
 import { LATE } from './learner-protocol.ts'

@@ -1,8 +1,8 @@
-/** Lets a learner's or an actor's thread wait for its environment (envs/outage), and tracks in the main thread which threads do. */
+/** Lets a learner's or an actor's thread wait for its environment (envs/host/outage), and tracks in the main thread which threads do. */
 
+import { beforeCall } from '../../../envs/host/life/instances.ts'
+import { LEAVE_WATCH_MS } from '../../../envs/host/life/limits.ts'
 import type { Waiting } from '../../../envs/host/outage/outage.ts'
-import { beforeCall } from '../../../envs/life/instances.ts'
-import { LEAVE_WATCH_MS } from '../../../envs/life/limits.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 
 /** `meanwhile` is called regularly while the thread sleeps. */

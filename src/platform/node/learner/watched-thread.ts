@@ -4,8 +4,8 @@
  */
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
+import { endThread } from '../../../envs/host/life/threads.ts'
 import { startWorker } from '../../../envs/host/threads/start-worker.ts'
-import { endThread } from '../../../envs/life/threads.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'

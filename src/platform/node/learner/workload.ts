@@ -5,10 +5,10 @@
 
 import { ENGINES } from '../../../engines/capabilities.ts'
 import { layout } from '../../../engines/layout/layout.ts'
+import { lentName, sourceOf } from '../../../envs/identity/source.ts'
+import { isIsolated, isOwnVector } from '../../../envs/placement.ts'
 import { blasThreads } from '../../../envs/python/blas.ts'
 import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
-import { isIsolated, isOwnVector } from '../../../envs/rehearsal/instances.ts'
-import { lentName, sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import { networkCostOf } from '../../../learn/machine/costs.ts'
@@ -20,8 +20,8 @@ import type { GpuUse, StepCost } from '../../../ports/machine.ts'
 import { flag } from '../../../util/advice.ts'
 import { spareAddressBytes } from '../../../util/threads/address-space.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { measuredModule } from '../preflight/preflight.ts'
 import { spareFiles, spareThreads } from '../system/spare.ts'
-import { measuredModule } from '../threads/preflight.ts'
 import { builtinStepCost, pythonStepCost } from '../threads/task-times.ts'
 
 /**
@@ -82,7 +82,7 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
     spareThreads: (PLANNED_SHARE * spareThreads()) / localPeers / vectors,
-    // A Python worker counts its BLAS threads and one more process, the shell that cleans up after it (envs/life/warden.ts).
+    // A Python worker counts its BLAS threads and one more process, the shell that cleans up after it (envs/host/life/warden.ts).
     workerThreads: inPython ? 1 + blasThreads(process.env) : 1,
     // The instances of an asynchronous module wait concurrently within one worker. More workers then help only with computing, so there are
     // at most as many as cores.

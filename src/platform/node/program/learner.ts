@@ -5,8 +5,8 @@
  */
 import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
-import { infoStatistics } from '../../../envs/infos/metrics.ts'
-import { readInfo } from '../../../envs/infos/read.ts'
+import { infoStatistics } from '../../../envs/contract/infos/metrics.ts'
+import { readInfo } from '../../../envs/contract/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
 import { ReachWaiters } from '../../../learn/reach-waiters.ts'

@@ -7,7 +7,7 @@
  */
 
 import { receiveMessageOnPort } from 'node:worker_threads'
-import { beforeCall } from '../../../envs/life/instances.ts'
+import { beforeCall } from '../../../envs/host/life/instances.ts'
 import { sumOf } from '../../../learn/algorithms/reducing.ts'
 import type { EpisodeLog } from '../../../learn/collect/episodes.ts'
 import type { ShardLink, ShardReport } from '../../../learn/shards/link.ts'

@@ -4,7 +4,7 @@
  * throw the system's error.
  */
 import { rename, rm } from 'node:fs/promises'
-import { systemClock } from '../clock.ts'
+import { systemClock } from '../../../util/system-clock.ts'
 import { BUSY_FILE_MS, BUSY_FILE_POLL_MS } from '../limits.ts'
 
 const BUSY = ['EPERM', 'EACCES', 'EBUSY']

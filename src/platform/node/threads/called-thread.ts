@@ -7,8 +7,8 @@
  *   await thread.end()
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
+import { endThread } from '../../../envs/host/life/threads.ts'
 import { startWorker } from '../../../envs/host/threads/start-worker.ts'
-import { endThread } from '../../../envs/life/threads.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { restoredError } from '../../../util/threads/thread-errors.ts'
 import type { CallMessage, Calls, ReplyMessage, ResultOf } from './serve-calls.ts'

@@ -2,7 +2,7 @@
  * The evaluator port over a worker thread, which starts when it is first needed. If the thread crashes, or its environments make no
  * progress for ACTOR_HANG_MS, that evaluation rejects and the next evaluation starts a new thread.
  */
-import { stepPatienceMs } from '../../../envs/source.ts'
+import { stepPatienceMs } from '../../../envs/identity/source.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'

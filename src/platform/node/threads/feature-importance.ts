@@ -5,7 +5,7 @@
  */
 
 import type { Engine } from '../../../engines/engine.ts'
-import { sourceOf } from '../../../envs/source.ts'
+import { sourceOf } from '../../../envs/identity/source.ts'
 import { instancesWithin, trainedInstances } from '../../../learn/collect/instances.ts'
 import type { ActingReplica } from '../../../learn/evaluate/episode-runner.ts'
 import { Explainer } from '../../../policies/explain.ts'

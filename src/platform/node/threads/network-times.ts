@@ -1,6 +1,6 @@
 /** Briefly measures how long a network's passes and updates take on an engine. */
 import type { Engine } from '../../../engines/engine.ts'
-import { boxSpace } from '../../../envs/spaces.ts'
+import { boxSpace } from '../../../envs/contract/spaces.ts'
 import { observationsOf, StoredRows } from '../../../learn/collect/observation-rows.ts'
 import { initialParameters } from '../../../learn/networks/initialise.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'

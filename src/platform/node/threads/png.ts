@@ -1,7 +1,7 @@
 /** Encodes rendered pixels as PNG for the dashboard. A PNG is a tenth of the size, and every browser can draw it. */
 import { constants } from 'node:zlib'
 import { PNG } from 'pngjs'
-import type { Picture } from '../../../envs/picture.ts'
+import type { Picture } from '../../../envs/contract/picture.ts'
 
 /** RGB without an alpha channel. Many frames are encoded each second, so rows are not filtered, and zlib has its fastest level. */
 const OPTIONS = {

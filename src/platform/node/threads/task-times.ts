@@ -1,10 +1,10 @@
 /** Briefly measures, before a learner starts, how long environment steps and updates take on this machine. */
 
 import { createEngine } from '../../../engines/create.ts'
-import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
+import { allocateActions, allocateBuffers } from '../../../envs/contract/buffers.ts'
+import { sourceOf } from '../../../envs/identity/source.ts'
 import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
-import { sourceOf } from '../../../envs/source.ts'
 import { mostFramesIn } from '../../../learn/defaults/history.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import type { Task } from '../../../learn/task.ts'
@@ -13,8 +13,8 @@ import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import { product } from '../../../util/shapes.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { measuredModule } from '../preflight/preflight.ts'
 import { timeUpdate } from './network-times.ts'
-import { measuredModule } from './preflight.ts'
 
 /** The bytes of a step besides its observation: the action, its log-probability, the reward, and the end-of-episode flags. */
 const STEP_BYTES = 16

@@ -29,7 +29,7 @@ ONE_IN_CONFIG = re.compile(rf"({'|'.join(COUNTS)})['\"]?\s*[:=]\s*1\b".encode())
 
 
 def may_play(request: Message, is_new: bool) -> bool:
-    """False if the run may have a single instance, which gets no action that training did not choose (envs/grants.ts).
+    """False if the run may have a single instance, which gets no action that training did not choose (envs/host/grants.ts).
 
     The check begins before the daemon has read the settings. In a run that is joined or continued, the run's sample checks the workers' copy.
     """
@@ -117,7 +117,7 @@ def _of_id(source: str) -> Original | None:
 
 
 def _episodes(played: Any) -> dict[str, Any]:
-    """A play in the form that the daemon compares (`Played` in envs/sample/compare.ts). A value that is not a finite 32-bit float is left out."""
+    """A play in the form that the daemon compares (`Played` in envs/rehearsal/sample/compare.ts). A value that is not a finite 32-bit float is left out."""
     episodes: list[dict[str, Any]] = []
     for step in _all_steps(played):
         if "reward" not in step:

@@ -50,7 +50,7 @@ class Command:
         self._last: list[str] = []
         self._lines: queue.SimpleQueue[tuple[IO[bytes], bytes]] = queue.SimpleQueue()
         line = [*_daemon.command(), *words, "--json"]
-        # The environment's processes leave notes here: envs/bridge/python/grapevine_bridge/caller.py.
+        # The environment's processes leave notes here: envs/python/server/grapevine_bridge/caller.py.
         self.folder = Path(tempfile.mkdtemp(prefix="grapevine-"))
         copies = {"GRAPEVINE_FILE_COPIES": str(Path(data_dir, "file-copies").resolve())} if data_dir else {}
         self._process = subprocess.Popen(

@@ -1,4 +1,4 @@
-"""What a pickled environment has in common with a file for `--env`, and which arguments it holds and takes. envs/files/digest.ts reads this."""
+"""What a pickled environment has in common with a file for `--env`, and which arguments it holds and takes. envs/identity/files/digest.ts reads this."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .._spaces import bridge
 from .surroundings import are_set_by_script
 from .values import is_own
 
-# As DIGEST_DIGITS in envs/files/limits.ts.
+# As DIGEST_DIGITS in envs/identity/files/limits.ts.
 FILE_DIGEST_DIGITS = 16
 
 # The length as JSON, and the nesting, beyond which an argument counts as data and stays out of the run's manifest. That has
@@ -58,7 +58,7 @@ def _numbers_among(arguments: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _as_option(value: Any, depth: int) -> Any:
-    """Whole floats and tuples are maps, as in envs/python/tasks/kinds.ts. Raises ValueError for what has no such form."""
+    """Whole floats and tuples are maps, as in envs/identity/arguments/kinds.ts. Raises ValueError for what has no such form."""
     kind = type(value)
     if value is None or kind is bool or (kind in (int, float) and abs(value) < 2**53):
         if kind is not float or not value.is_integer():

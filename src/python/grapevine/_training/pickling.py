@@ -1,7 +1,7 @@
 """
 Writes an environment that no file or id names as a file for `--env`, with cloudpickle. The bridge's pickled.py loads it.
 
-The file's first line states its digest, which stands for the file wherever peers and checkpoints compare environments (envs/files/digest.ts).
+The file's first line states its digest, which stands for the file wherever peers and checkpoints compare environments (envs/identity/files/digest.ts).
 The next two are those of upgrade.py, and the fourth has what origin.py found.
 """
 

@@ -2,7 +2,7 @@
 Finds a pickled environment again in a data folder of release 0.2.0, whose digest (Fingerprint alone) left out most of its data.
 
 A pickle's file therefore has three lines of digests: the one that stands for the file, today's digest of its contents, and that of 0.2.0.
-envs/files/upgrade-digests.ts reads them to compare the environment with runs and policies of that release.
+envs/identity/files/upgrade-digests.ts reads them to compare the environment with runs and policies of that release.
 """
 
 from __future__ import annotations
