@@ -15,7 +15,7 @@ export interface ListedFiles {
 export type SpacePart = readonly [name: string, space: string]
 
 /**
- * An environment's observation and action spaces as text, which envs/fit compares. An empty list or an absent field means "unknown". Stored
+ * An environment's observation and action spaces as text, which envs/rehearsal/fit compares. An empty list or an absent field means "unknown". Stored
  * runs contain these texts, so their format must not change.
  */
 export interface StatedSpaces {

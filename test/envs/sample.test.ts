@@ -27,7 +27,7 @@ let registered = 0
 function player({ at, length = 10, space, mask, actionSpace = { kind: 'discrete', n: 2 } }: Rules, nowMs = () => 0): PlayApart {
   const id = `Sampled-v${registered++}`
   let hashSeed = 0
-  registerEnv(id, () => {
+  const make = () => {
     let [x, t] = [0, 0]
     const info = mask ? { actionMask: mask } : {}
     const width = at({ x: 0.5, t, action: 0, hashSeed })[0].length
@@ -44,7 +44,8 @@ function player({ at, length = 10, space, mask, actionSpace = { kind: 'discrete'
         return { observation, reward, terminated: t === length, truncated: false, info }
       },
     } as never
-  })
+  }
+  registerEnv(id, { make, masked: mask !== undefined })
   return async (sample, seed = 0) => {
     hashSeed = seed
     return playOnce({ id, options: {}, use: { role: 'check' }, sample }, { nowMs })

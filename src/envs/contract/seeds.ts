@@ -15,7 +15,7 @@ import { VECTOR_ROWS_MAX } from './limits.ts'
 /** The exclusive upper bound of what `reset` gets. */
 export const SEED_LIMIT = 2_147_483_648
 
-/** The exclusive upper bound of a hash. It leaves room for a user's own vector to add the index of a row. The bridge's rows.py repeats it. */
+/** The exclusive upper bound of a hash. It leaves room for a user's own vector to add the index of a row. */
 const HASH_LIMIT = SEED_LIMIT - VECTOR_ROWS_MAX
 
 /** Numbers from here on are positions in the sequence of hashes. Smaller ones are seeds that a user or a stored sample gave. */

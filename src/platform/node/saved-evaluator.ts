@@ -86,7 +86,7 @@ export class SavedEvaluator {
 
   /**
    * Whether the copies can be spread over several workers. A vector environment that the user supplies cannot be divided. An external
-   * simulator whose options contain `{index}` is not restarted. Remote instances (modules/remote) already wait concurrently.
+   * simulator whose options contain `{index}` is not restarted. Remote instances (envs/loading/remote) already wait concurrently.
    */
   #canSpread(): boolean {
     const { id, options } = this.#facts.environment

@@ -1,4 +1,4 @@
-"""The rules of envs/fit for the parts of spaces, because `load_policy` runs without Node. test/vectors/fit.json checks both."""
+"""The rules of envs/rehearsal/fit for the parts of spaces, because `load_policy` runs without Node. test/vectors/fit.json checks both."""
 
 from __future__ import annotations
 

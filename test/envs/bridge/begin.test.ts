@@ -1,6 +1,7 @@
 /** Steps of bridged environments that begin before anybody waits for them. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { UNHEARD } from '../../../src/envs/host/supervisor.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { buffers, children, fake, threads } from './support.ts'
 
@@ -9,7 +10,7 @@ const ACTIONS = Int32Array.of(0, 1)
 /** Two rows in one process; `options` are the stand-in's. */
 function made(context: TestContext, options: Readonly<Record<string, unknown>> = {}) {
   const stand = fake()
-  const env = makeVectorEnv('gym:Fake-v0', 2, { ...stand.options, ...options })
+  const env = makeVectorEnv('gym:Fake-v0', 2, { ...stand.options, ...options }, UNHEARD)
   context.after(() => env.close())
   const out = buffers(2, 2)
   env.reset(5, out.observations)

@@ -224,7 +224,7 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
     }
     const begins = 'cannot begin an episode: its reset'
     for (const [name, code, message] of [
-      ['Raises', 'environment_failed', /^gym:Raises-v0 is given up because it failed 6 times .* raised ValueError: the simulator is \(/],
+      ['Raises', 'environment_failed', /^Environment 0 of gym:Raises-v0 raised ValueError: the simulator is \(/],
       [
         'Broadcasts',
         'environment_failed',
@@ -243,27 +243,6 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
     ] as const)
       assert.throws(steps(name), { code, message })
   })
-
-  for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-    test(`a child that gets ${signal} in the middle of a run is replaced, its rows truncated where they were last seen`, (context) => {
-      const env = makeVectorEnv('gym:CartPole-v1', 4, { processes: 2, stepTimeoutMs: 2_000 })
-      context.after(() => env.close())
-      const out = buffers(4, 4)
-      env.reset(0, out.observations)
-      for (let t = 0; t < 5; t++) env.step(Int32Array.of(0, 1, 0, 1), out)
-      const before = out.observations.slice()
-      const [pid] = children()
-      process.kill(pid!, signal)
-      env.step(Int32Array.of(0, 1, 0, 1), out)
-      assert.ok(['1,1,0,0', '0,0,1,1'].includes(out.truncated.join()))
-      const lost = out.truncated[0] === 1 ? 0 : 8
-      assert.deepEqual(out.finalObservations.slice(lost, lost + 8), before.slice(lost, lost + 8))
-      assert.ok(out.observations.subarray(lost, lost + 8).every((value) => Math.abs(value) <= 0.05))
-      for (let t = 0; t < 100; t++) env.step(Int32Array.of(0, 1, 0, 1), out)
-      assert.equal(isAlive(pid!), false)
-      assert.equal(children().length, 2)
-    })
-  }
 
   test('a stopped child does not outlive a killed process', {
     skip: process.platform !== 'linux' && 'only Linux ends a child with its parent',

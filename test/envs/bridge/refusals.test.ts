@@ -78,8 +78,8 @@ test('options are judged before Python is asked', () => {
 
 test('more memory than the bridge takes', () => {
   const wide = fake({ description: described(1_000) })
-  assert.throws(() => makeVectorEnv('gym:Fake-v0', 100_000, wide.options), {
+  assert.throws(() => makeVectorEnv('gym:Fake-v0', 200_000, wide.options), {
     code: 'shape',
-    message: /^100000 rows of gym:Fake-v0 would need \d+ MiB of shared memory, but the bridge takes at most \d+; use fewer rows\.$/,
+    message: /^200000 rows of gym:Fake-v0 would need \d+ MiB of shared memory, but the bridge takes at most \d+; use fewer rows\.$/,
   })
 })

@@ -52,6 +52,6 @@ describe('the vectors of shards', { skip: withoutGymnasium() }, () => {
     reset(1_000)
     for (const pid of children()) process.kill(pid, 'SIGKILL')
     assert.equal(step()[0], ofImport)
-    assert.match(faults[0]!, /\(rows 6 to 7\)/)
+    assert.match(faults[0]!, /\(environments 6 to 7\)/)
   })
 })

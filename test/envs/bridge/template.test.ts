@@ -49,7 +49,7 @@ describe('forked workers', { skip: process.platform === 'linux' ? withoutGymnasi
     assert.deepEqual([first.parents, [...out.rewards]], [Array(2).fill(template), [1, 1]])
     process.kill(first.workers[0]!, 'SIGKILL')
     step()
-    assert.match(told.join(), new RegExp(`^Python process ${first.workers[0]} .* was killed by SIGKILL`))
+    assert.match(told.join(), new RegExp(`^The Python process ${first.workers[0]} .* was killed by SIGKILL`))
     assert.deepEqual(running(first.forks), [first.forks[1]])
     const second = processesIn(out)
     assert.deepEqual(second.parents, [template, template])

@@ -3,7 +3,7 @@
  * cannot run an environment that returns promises, or an environment that exists only in the thread of the user's program. Such instances
  * live in an owner: a thread whose event loop keeps running.
  *
- * A client thread calls `make`, an instance's methods and `opponent` in the owner, through ../transport. The calls of one instance run in
+ * A client thread calls `make`, an instance's methods and `opponent` in the owner, through a link. The calls of one instance run in
  * order, and the calls of different instances run concurrently.
  */
 
@@ -25,6 +25,6 @@ export interface ModuleFacts {
 /** The message with which a client connects to the user's program. Both sides then talk over the BroadcastChannel named `channel`. */
 export interface Greeting {
   readonly channel: string
-  /** The shared counters of the link (../transport/protocol.ts). */
+  /** The shared counters of the link (host/threads/link.ts). */
   readonly words: Int32Array
 }

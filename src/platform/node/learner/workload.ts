@@ -36,7 +36,7 @@ const ACTOR_PROCESSES = 2
 const COLD_MS = 0.2
 
 /**
- * Waking the thread of a remote instance (modules/remote) takes up to this many milliseconds of CPU time. An instance that is timed alone
+ * Waking the thread of a remote instance (envs/loading/remote) takes up to this many milliseconds of CPU time. An instance that is timed alone
  * pays this cost in every step, whereas in training all instances share the cost.
  */
 const WAKING_MS = 2
