@@ -33,7 +33,7 @@ export interface Reset {
   /** Null continues the random streams. */
   readonly seeds: readonly number[] | null
   /** Whether those instances are first closed and created again. */
-  readonly anew?: boolean
+  readonly remake?: boolean
   /** JSON for the `options` of a Python environment's reset. */
   readonly options?: string | undefined
 }
@@ -41,7 +41,7 @@ export interface Reset {
 export interface Fault extends FaultFacts {
   readonly row: number
   /**
-   * What has failed. An `instance` or a user's own `vector` must be created anew, and the next reset replaces a `worker`. After a bad value
+   * What has failed. An `instance` or a user's own `vector` must be created again, and the next reset replaces a `worker`. After a bad value
    * in one `row`, a user's vector goes on by itself.
    */
   readonly of: 'instance' | 'row' | 'vector' | 'worker'

@@ -144,7 +144,7 @@ class Supervisor implements Keeper {
       // A worker may have been lost before the reset began, so the new one gets the seeds that the caller asked for.
       const isWorker = ofLane?.of === 'worker'
       seeds = (isWorker && asked) || Array.from(flags, (flag, i) => (flag === 1 ? this.#freshSeed(lane.firstInstance + i) : 0))
-      lane.channel.send('reset', { flags, seeds, anew: !isWorker } satisfies Reset)
+      lane.channel.send('reset', { flags, seeds, remake: !isWorker } satisfies Reset)
       faults = lane.heard.add(answerOf(this.channels, lane.channel) as Notices)
     }
   }

@@ -62,9 +62,9 @@ export class InstanceServer implements Server {
     this.#sums = instances.map(() => new InfoSums())
   }
 
-  reset({ flags, seeds, anew }: Reset): Notices {
+  reset({ flags, seeds, remake }: Reset): Notices {
     const flagged = [...this.#instances.keys()].filter((i) => flags === null || flags[i] === 1)
-    this.#beginAll(anew ? flagged.filter((i) => this.#remake(i)) : flagged, seeds)
+    this.#beginAll(remake ? flagged.filter((i) => this.#remake(i)) : flagged, seeds)
     return this.#takeNotices()
   }
 

@@ -33,14 +33,14 @@ export class VectorServer implements Server {
     if (vector.taken) this.taken = (actions) => this.#vector.taken!(actions)
   }
 
-  reset({ flags, seeds, anew }: Reset): Notices {
+  reset({ flags, seeds, remake }: Reset): Notices {
     const { observations } = this.#out
-    const unmade = anew ? this.#guarded('make', () => this.#remake()) : undefined
+    const unmade = remake ? this.#guarded('make', () => this.#remake()) : undefined
     return (
       unmade ??
       this.#guarded('reset', () => {
         const agents = this.rows.team?.agents ?? 1
-        const ofRows = flags && !anew && Uint8Array.from(this.rows.rewards, (_, row) => flags[Math.floor(row / agents)]!)
+        const ofRows = flags && !remake && Uint8Array.from(this.rows.rewards, (_, row) => flags[Math.floor(row / agents)]!)
         if (ofRows) this.#vector.restart!(ofRows, observations)
         else refusePromise(this.#vector.reset(seeds?.[0] ?? null, observations), 'reset()')
         this.#checkObservations()

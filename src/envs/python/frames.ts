@@ -103,16 +103,16 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
 }
 
 /** The flag of an environment that is closed and created again before it begins an episode. */
-const ANEW = 2
+const REMAKE = 2
 
 /** The arguments are those of a `Reset`. */
-export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options = '', anew = false): Uint8Array {
+export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options = '', remake = false): Uint8Array {
   const count = flags.length
   const text = new TextEncoder().encode(options)
   const seedsAt = HEADER_BYTES + padded(count)
   const frame = newFrame(KIND.reset, padded(count) + 8 * count + text.length)
   const view = new DataView(frame.buffer)
-  frame.set(anew ? flags.map((flag) => flag * ANEW) : flags, HEADER_BYTES)
+  frame.set(remake ? flags.map((flag) => flag * REMAKE) : flags, HEADER_BYTES)
   for (let row = 0; row < count; row++) view.setBigUint64(seedsAt + 8 * row, seeds === null ? STREAM_GOES_ON : BigInt(seeds[row]!), true)
   frame.set(text, seedsAt + 8 * count)
   return frame

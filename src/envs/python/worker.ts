@@ -100,11 +100,11 @@ class PythonWorker {
   }
 
   /** A first reset without seeds uses the instances' numbers, as a vector does with the seed 0. */
-  reset({ flags, seeds, anew, options }: Reset): Promise<Notices> {
+  reset({ flags, seeds, remake, options }: Reset): Promise<Notices> {
     return this.#reporting('reset', async () => {
       const given = seeds ?? (this.#child === null ? this.#instances : null)
       if (this.#child === null) await this.#open(given!)
-      await this.#exchange(resetFrame(flags ?? new Uint8Array(this.#instances.length).fill(1), given, options, anew))
+      await this.#exchange(resetFrame(flags ?? new Uint8Array(this.#instances.length).fill(1), given, options, remake))
     })
   }
 

@@ -173,7 +173,7 @@ test('an environment that does nothing but crash ends a learner in one sentence,
   await learner.run()
   await assert.rejects(learner.failed, {
     code: 'environment_failed',
-    message: /^Environment \d of .* failed 6 times in a row, at last with/,
+    message: /^Environment \d of .* failed 6 times in a row, at last because it threw/,
   })
   await learner.stop()
 })

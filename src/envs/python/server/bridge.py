@@ -12,7 +12,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     OPEN   JSON: "times", after that                                    -> READY, JSON: what the described instance's steps and resets cost
     OPEN   JSON: "load", which imports Gymnasium and no code of the user's                                  -> READY
     OPEN   JSON: null, which closes the instances                       -> READY, JSON: whether a further OPEN of the same task may follow
-    RESET  flags u8[w] (2: made anew first) padded to 8, seeds u64[w] (all ones: the stream goes on), JSON  -> ROWS
+    RESET  flags u8[w] (2: made again first) padded to 8, seeds u64[w] (all ones: the stream goes on), JSON -> ROWS
     STEP   actions i32[n] or f32[n, a], then flags u8[n] of the rows that are not stepped                   -> ROWS
     DIRECT as STEP, but the rows and notices go to the answer file (grapevine_bridge/answer_file.py)
     RENDER row u32                                                                                          -> PICTURE

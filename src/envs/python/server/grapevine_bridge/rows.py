@@ -1,7 +1,7 @@
 """Worlds side by side, and the frame that tells of them: written in place, sent whole.
 
 A world that raises an exception or returns numbers that nobody can learn from is reported in a notice, and is not called again before its
-next reset. The supervisor (envs/host/supervisor.ts) decides what that costs, and when the world is made anew.
+next reset. The supervisor (envs/host/supervisor.ts) decides what that costs, and when the world is made again.
 """
 
 import math
@@ -31,7 +31,7 @@ from .task_rewards import meter_of
 from .worlds import SharedWorld, SoloWorld
 
 # In the place of a reset's flag: the world is closed and made again first.
-ANEW = 2
+REMAKE = 2
 LATE_MASKS = f'Warning: info["{MASK}"] is ignored, because reset gave none; give one from reset on (None allows everything).'
 
 
@@ -132,7 +132,7 @@ class Rows:
                 # A time limit on the other side may have ended its episode.
                 if self.autoreset:
                     self.report(at)
-                self.begin(at, seed, options, flags[at] == ANEW)
+                self.begin(at, seed, options, flags[at] == REMAKE)
         return 0
 
     def step(self, payload, ignored=None):
@@ -297,9 +297,9 @@ class Rows:
         told = [None if own is None or math.isnan(own) else max(-NUMBER_MAX, min(NUMBER_MAX, own)) for own in told]
         self.notices.append({"row": first, "taskRewards": told})
 
-    def begin(self, at, seed, options, anew=False):
+    def begin(self, at, seed, options, remake=False):
         self.forget_infos(at)
-        if anew and not self.replace(at):
+        if remake and not self.replace(at):
             return
         self.take_turn(at, seed)
         try:

@@ -43,7 +43,7 @@ class Rows(single.Rows):
     def reset(self, flags: bytes, seeds: Sequence[int | None], options: Any) -> int:
         self.rewards[:] = self.flags[:] = 0
         for at, batch in self._batches.items():
-            if flags[at] == single.ANEW:
+            if flags[at] == single.REMAKE:
                 if not self.replace(at):
                     return 0
                 batch = self._batches[at] = self._batch_of(at)
