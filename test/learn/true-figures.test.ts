@@ -82,7 +82,7 @@ test('a broken episode ends the evaluation with its seed and cause, or counts wi
 
 test('a reset that fails is not replaced by another episode in silence', () => {
   const picky = paying((random) => (random.uniform() < 0.1 ? assert.fail('no such day') : 1))
-  assert.throws(() => evaluated(policyIn(picky)), { code: 'broken_episodes', message: /no such day in reset with the seed \d+/ })
+  assert.throws(() => evaluated(policyIn(picky)), { code: 'broken_episodes', message: /no such day" in reset with the seed \d+/ })
 })
 
 test("in a run's own evaluations a broken episode is no better than the worst one seen, and never a gain", () => {

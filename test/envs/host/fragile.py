@@ -14,7 +14,7 @@ class Fragile(gymnasium.Env):
     observation_space = gymnasium.spaces.Box(0, 1_000_000, (2,))
     action_space = gymnasium.spaces.Discrete(6)
 
-    def __init__(self, folder, closeMs=0):  # noqa: N803
+    def __init__(self, folder, closeMs=0):
         self.folder, self.close_ms = Path(folder), closeMs
         self.call()
         self.note("made")
