@@ -162,8 +162,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'values',
   },
   'environment/restarts': {
-    meaning:
-      "worker processes of Python environments, and environments in the learner's own thread, that crashed and were replaced; absent while none did",
+    meaning: 'faults after which an environment, or its worker process or thread, was replaced; absent while none did',
     unit: 'restarts',
   },
 }

@@ -88,3 +88,9 @@ test("a message loses quoted values, but keeps ordinary words and its command's 
     'observation[0] in step 3 of episode 1 is not the same there as where the run was created.',
   )
 })
+
+test('advice that names a placeholder stays whole if an argument is that placeholder', () => {
+  const advice = 'Put {role} or {index} in the path; out/{role} is taken.'
+  assert.equal(withoutPrivateText(advice, { 'env.tag': '{role}', 'env.port': '{index}' }), advice)
+  assert.equal(withoutPrivateText(advice, { 'env.folder': 'out/{role}' }), 'Put {role} or {index} in the path; <env.folder> is taken.')
+})

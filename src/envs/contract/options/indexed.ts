@@ -57,6 +57,11 @@ export function isIndex(value: unknown): boolean {
   return typeof value === 'string' && WHOLE.test(value)
 }
 
+/** Whether `text` is nothing but `{index}` or `{role}`. Messages name those too, and they hold no secret. */
+export function isPlaceholder(text: string): boolean {
+  return text.replace(ANYWHERE, '').replace(ROLE, '') === ''
+}
+
 /** The options that contain a placeholder. */
 export function indexedOptions(options: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => hasIndex(value)))

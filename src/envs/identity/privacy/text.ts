@@ -3,6 +3,7 @@
  * which may. Stored records can also hold commands with such values.
  */
 import { GrapevineError } from '../../../util/errors.ts'
+import { isPlaceholder } from '../../contract/options/indexed.ts'
 import type { Options } from '../../contract/options/options.ts'
 import { LOCAL_OPTIONS, textsIn } from './arguments.ts'
 
@@ -27,7 +28,7 @@ export function namedValues(prefix: string, options: Options): PrivateValues {
 export function withoutPrivateText(message: string, values: PrivateValues, isKept: (text: string) => boolean = () => false): string {
   const texts = Object.entries(values).flatMap(([name, value]) => textsIn(value).map((text) => ({ name, text })))
   // A longer text may contain a shorter one, so it is replaced first.
-  const hidden = texts.filter(({ text }) => !isKept(text)).sort((a, b) => b.text.length - a.text.length)
+  const hidden = texts.filter(({ text }) => !isKept(text) && !isPlaceholder(text)).sort((a, b) => b.text.length - a.text.length)
   const hide = (part: string, isCommand: boolean): string =>
     hidden.reduce((rest, { name, text }) => {
       if (isCommand ? !rest.includes(`${name}=`) : ORDINARY.test(text)) return rest.replaceAll(`${name}=${text}`, `${name}=VALUE`)
