@@ -43,6 +43,8 @@ export class InstanceServer implements Server {
   readonly #infos: (StepResult['info'] | undefined)[]
   readonly #sums: readonly InfoSums[]
   #notices: Notice[] | undefined
+  /** Whether asynchronous instances have started a step whose results have not been read yet. */
+  #isStepping = false
 
   /** Takes ownership of `instances`: at least one, and all of the same kind. */
   constructor(instances: readonly Environment[], serving: Serving) {
@@ -69,6 +71,8 @@ export class InstanceServer implements Server {
   }
 
   step(): Notices {
+    if (this.ahead !== undefined && !this.#isStepping) this.#beginStep()
+    this.#isStepping = false
     let ended: number[] | undefined
     for (let i = 0; i < this.#instances.length; i++) {
       if (!this.#stepOne(i)) continue
@@ -108,6 +112,7 @@ export class InstanceServer implements Server {
   #beginStep(): void {
     for (const [i, instance] of this.#instances.entries()) instance.ahead!.step(this.#actionOf(i))
     this.#instances[0]!.ahead!.send()
+    this.#isStepping = true
   }
 
   /** Returns whether the instance's episode has ended. */

@@ -134,3 +134,13 @@ test('closing in the middle of a step closes every instance, and ends the proces
   await until(() => running(made).length === 0)
   assertAllEnded(log)
 })
+
+test('the asynchronous instances of a worker wait side by side', async () => {
+  const { id } = await loadOwnModule(simulator('meeting.ts'), {}, { masked: false, isRemote: true })
+  const vector = makeVectorEnv(id, 4, {}, undefined, 2)
+  const out = allocateBuffers(vector)
+  vector.reset(1, out.observations)
+  vector.step(new Int32Array(4), out)
+  vector.close()
+  assert.deepEqual([...out.rewards], [2, 2, 2, 2])
+})
