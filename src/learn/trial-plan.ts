@@ -7,6 +7,7 @@ import type { Options } from '../envs/contract/options/options.ts'
 import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX, withoutTrials } from '../envs/contract/options/trials.ts'
 import type { VectorBuffers } from '../envs/contract/types.ts'
 import { mayProbe } from '../envs/host/grants.ts'
+import { UNHEARD } from '../envs/host/supervisor.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { describedVector } from '../envs/rehearsal/fit/described.ts'
 import { sampleVector } from '../envs/rehearsal/random-play.ts'
@@ -65,7 +66,7 @@ export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset,
 function episodeOf(id: string, options: Options): { readonly steps: number; readonly observationBytes: number } {
   const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options as { maxEpisodeSteps?: number | null }
   if (!mayProbe()) return { steps: limit ?? PLAYED_STEPS, observationBytes: describedVector(id, options).observationSpace.low.byteLength }
-  const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
+  const vector = makeVectorEnv(id, 1, options, UNHEARD)
   try {
     let episodes = 0
     const hear = ({ terminated, truncated }: VectorBuffers) => {

@@ -28,7 +28,7 @@ export interface Supervision extends FaultTeller {
   readonly outage?: Outage | undefined
 }
 
-/** Mends faults without reporting them, for a client beside which training reports the same ones. */
+/** Mends faults without reporting them, for a check or a view whose faults training will report. */
 export const UNHEARD: Supervision = { first: 0, tell: () => undefined }
 
 export interface Hosted {

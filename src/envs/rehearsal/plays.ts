@@ -2,6 +2,7 @@
  * The plays of a rehearsal (rehearsal.ts). One instance plays random steps alone. A new instance then repeats those steps, alone or beside
  * a second one. Each play closes its instances, and passes on the environment's errors.
  */
+
 import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Outside } from '../contents/bounds.ts'
@@ -11,6 +12,7 @@ import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../contract/options/max
 import { OFFSETS, offsetsIn } from '../contract/options/offsets.ts'
 import type { Options } from '../contract/options/options.ts'
 import type { BoxSpace, FaultTeller, VectorEnvironment } from '../contract/types.ts'
+import { UNHEARD } from '../host/supervisor.ts'
 import { sourceOf } from '../identity/source.ts'
 import { isOwnVector, makeInstances } from '../placement.ts'
 import { readBridgeOptions, SEPARATE_RANDOM } from '../python/tasks/options.ts'
@@ -170,7 +172,7 @@ function playExact(
   if (doubted.length === 0) return {}
   const tried = new Map(offsetsIn(options))
   for (const { input, first } of doubted) tried.set(input, (tried.get(input) ?? 0) + first)
-  const make = () => makeVectorEnv(id, 1, { ...options, [OFFSETS]: [...tried] }, { first: 0, tell: () => {} })
+  const make = () => makeVectorEnv(id, 1, { ...options, [OFFSETS]: [...tried] }, UNHEARD)
   const fine = closing(madeAlike(id, options, player, make), (vector) => record(vector, { ...player, resetsMore: true }))
   const { mended, lost } = sortedInputs(doubted, fine.levels)
   if (lost[0] !== undefined) return { rounded: roundedInput(lost[0], space, 'far apart') }
@@ -229,7 +231,7 @@ export function aloneOf(
 
 /** The steps for which a new instance hides its actions (delay.ts). */
 export function playDelay(id: string, options: Options, player: Player): number {
-  const made = madeAlike(id, options, player, () => makeVectorEnv(id, 1, options, { first: 0, tell: () => {} }))
+  const made = madeAlike(id, options, player, () => makeVectorEnv(id, 1, options, UNHEARD))
   return closing(made, (vector) => hiddenDelay(vector, SEED, () => player.chance?.seed(SEED)))
 }
 

@@ -4,6 +4,7 @@ import { allocateActions, allocateBuffers } from '../../../envs/contract/buffers
 import type { OwnEnvironment } from '../../../envs/contract/declared.ts'
 import { type CallTime, type CallTimes, USUAL_WORKER_BYTES } from '../../../envs/contract/step-cost.ts'
 import type { VectorEnvironment } from '../../../envs/contract/types.ts'
+import { UNHEARD } from '../../../envs/host/supervisor.ts'
 import { makeVectorEnv, registerEnv } from '../../../envs/registry.ts'
 import { overlay } from '../../../envs/wrappers/layer.ts'
 import { childrenOf, childTimes, residentBytes, withDescendants } from '../descendants.ts'
@@ -72,7 +73,7 @@ function threadBytes(): number {
  */
 export function warmUp(): void {
   registerEnv(IDLE, { make: idle, maxEpisodeSteps: 10, masked: false })
-  const vector = makeVectorEnv(IDLE, 1, {}, { first: 0, tell: () => undefined })
+  const vector = makeVectorEnv(IDLE, 1, {}, UNHEARD)
   const [actions, out] = [allocateActions(vector.actionSpace, 1), allocateBuffers(vector)]
   vector.reset(0, out.observations)
   for (let step = 0; step < WARM_UP_STEPS; step++) vector.step(actions, out)

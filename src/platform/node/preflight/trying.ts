@@ -8,6 +8,7 @@ import { choicesOf } from '../../../envs/contract/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/contract/step-cost.ts'
 import type { FaultFacts, FaultTeller, VectorBuffers } from '../../../envs/contract/types.ts'
 import { mayProbe } from '../../../envs/host/grants.ts'
+import { UNHEARD } from '../../../envs/host/supervisor.ts'
 import { sourceOf } from '../../../envs/identity/source.ts'
 import { noMoverTexts } from '../../../envs/javascript/adapting/turns.ts'
 import type { Glance } from '../../../envs/loading/glance.ts'
@@ -157,7 +158,7 @@ function stepped(id: string, trying: Trying, rows: number, steps: number, tell: 
 
 /** Plays one instance until its first episode ends, with much higher limits on steps and time. */
 function untilAnEnd(id: string, { options, nowMs }: Trying): Sample {
-  return closing(makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined }), (vector) => {
+  return closing(makeVectorEnv(id, 1, options, UNHEARD), (vector) => {
     let ended = false
     const hear = (out: VectorBuffers) => {
       ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
