@@ -12,7 +12,7 @@ import type { Normaliser, Replica } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
-import { Evaluator } from './evaluate/evaluate.ts'
+import { Evaluator, type Opening } from './evaluate/evaluate.ts'
 import type { PlayedVector } from './evaluate/match.ts'
 
 export interface LearnerParts {
@@ -76,8 +76,8 @@ export class InnerEvaluator {
 
 function evaluatorInLearner({ settings, engine, watch, tell, outage }: LearnerParts): Evaluator {
   const faults = { first: 0, tell: (message: string) => outage?.isOn || tell(message) }
-  const open = (played: LearnerSettings): PlayedVector => {
-    const made = created(played.environment.id, () => evaluationEnvironments(played, faults, workersEach(played)))
+  const open = (played: LearnerSettings, how: Opening): PlayedVector => {
+    const made = created(played.environment.id, () => evaluationEnvironments(played, { rows: how.rows }, { faults, workers: how.rows ? 1 : workersEach(played) }))
     // A hung step is detected as in training, but evaluation steps are not counted.
     return watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
   }

@@ -23,6 +23,8 @@ export interface ResultNotes {
   readonly judging?: string | undefined
   /** True if the evaluation's episodes were not drawn from its seeds. */
   readonly ignoresSeed?: boolean | undefined
+  /** The number of episodes in the return that a fault of the environment ended. */
+  readonly broken?: number | undefined
   /** The number of episodes that reported `is_success`. */
   readonly reportedSuccess?: number | undefined
   /** Set if the mean is a bound, because episodes were cut short. */
@@ -112,6 +114,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     figures.exploitability !== undefined && `Its exploitability is ${mean(figures.exploitability)}, where 0 is an equilibrium.`,
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
+    notes.broken && `The environment failed in ${notes.broken} of these episodes, which count as no better than the worst one seen.`,
     sampling !== undefined && samplingText(sampling, figures.sampled),
     earlierSteps !== undefined && !start?.isKept && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
     start && startText(start, last?.start),

@@ -1,6 +1,7 @@
 """The episodes of `evaluate` are independent, can be replayed, and none is left out."""
 
 import logging
+import os
 import tempfile
 import unittest
 
@@ -16,8 +17,8 @@ class Draw(gym.Env):
     action_space = gym.spaces.Discrete(2)
     chance = 0
 
-    def __init__(self, storms=0.0, raises=False, keeps_day=False, stands=False):
-        self.storms, self.raises, self.stands = storms, raises, stands
+    def __init__(self, storms=0.0, raises=False, keeps_day=False, stands=False, exits=False):
+        self.storms, self.raises, self.stands, self.exits = storms, raises, stands, exits
         self.day = np.random.default_rng().uniform() if keeps_day else None
 
     def reset(self, *, seed=None, options=None):
@@ -31,6 +32,8 @@ class Draw(gym.Env):
         is_storm = drawn < self.storms
         if self.steps == 1:
             return np.zeros(1, np.float32), -10.0 if is_storm else drawn, False, False, {}
+        if is_storm and self.exits:
+            os._exit(3)
         if is_storm and self.raises:
             raise OverflowError("the plant has diverged")
         return np.full(1, np.nan if is_storm else 0, np.float32), 0.0, not self.stands, False, {}
@@ -71,6 +74,21 @@ class Episodes(unittest.TestCase):
             self.policy.evaluate(20, env_kwargs={"storms": 0.5})
         with self.assertRaisesRegex(grapevine.TrainingError, named + "Traceback.*the plant has diverged"):
             grapevine.evaluate({"ppo": self.policy}, 20, env_kwargs={"storms": 0.5, "raises": True})
+
+    def test_a_fault_of_a_whole_vector_or_process_breaks_only_the_episode_that_caused_it(self):
+        def vector(n):
+            return gym.vector.SyncVectorEnv([lambda: Draw(storms=0.1, raises=True)] * n)
+
+        whole = self.policy.evaluate(24)
+        storms = [at for at, seed in enumerate(whole.seeds) if drawn(seed) < 0.1]
+        self.assertIn(len(storms), range(1, 6))
+        for way in [{"env": vector, "vector": True}, {"env": vector(8)}, {"env_kwargs": {"storms": 0.1, "exits": True}}]:
+            with self.subTest(way):
+                counted = self.policy.evaluate(24, accept="broken_episodes", **way)
+                self.assertEqual((counted.seeds, counted.broken), (whole.seeds, storms))
+                self.assertEqual(counted.returns, [-10 if at in storms else value for at, value in enumerate(whole.returns)])
+        with self.assertRaisesRegex(grapevine.TrainingError, rf"in episode {storms[0] + 1} \(seed {whole.seeds[storms[0]]}\), so"):
+            self.policy.evaluate(24, env=vector, vector=True)
 
     def test_a_stuck_episode_is_cut_and_marked(self):
         with self.assertLogs("grapevine") as logs:

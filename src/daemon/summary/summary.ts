@@ -208,6 +208,7 @@ function gameFigures(
 function notesOf({ baselines, greedy, sampled, needsSampling, steps }: Judged, presentSteps: number): ResultNotes {
   return {
     bound: (needsSampling ? sampled! : greedy).bound,
+    broken: (needsSampling ? sampled! : greedy).broken,
     reportedSuccess: (needsSampling ? sampled! : greedy).success?.count,
     constants: baselines?.hasAllConstants ? undefined : baselines?.constants,
     sampling: sampled?.count ? { greedy: greedy.count <= greedy.cut ? null : greedy.mean, sampled: sampled.mean } : undefined,

@@ -16,6 +16,7 @@ import type { EvaluatorFacts, Seeding } from '../../ports/evaluator.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { digestOf } from '../../util/digest.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { brokenError } from './broken.ts'
 import { Copies } from './copies.ts'
 import { areAlike, type Probe, variedWay, wholeOf } from './episode-order.ts'
 import type { ActingReplica } from './episode-runner.ts'
@@ -30,6 +31,17 @@ import { seedingOf, TRACED_STEPS } from './seeding.ts'
 
 type Episodes = readonly (Episode | null)[]
 type Playing<Result> = Generator<undefined, Result>
+
+/** The options for episodes that the caller does not hear of. */
+const QUIET = { ended: undefined, progress: undefined, started: undefined }
+
+/** How the environments of an evaluation differ from the usual ones. */
+export interface Opening {
+  /** The user's rule, while the baseline `rule` plays. */
+  readonly rule?: string | undefined
+  /** Present if only one instance is wanted, which has this many rows. */
+  readonly rows?: number | undefined
+}
 
 export class Evaluator {
   #copies: Copies
@@ -51,6 +63,8 @@ export class Evaluator {
   /** The user's rule, and whether the open environments take its actions. */
   #rule: string | undefined
   #isRuled = false
+  /** Whether the open environments are a single instance, in which episodes are played again after a shared fault. */
+  #isAlone = false
   /** False if the environment may be a real system, whose episodes may begin alike without being alike. */
   #mayProbe = false
   readonly #history = new EpisodeHistory()
@@ -68,7 +82,7 @@ export class Evaluator {
 
   /**
    * An evaluator in the environments that `open` creates. If a Sequence observation has more rows than it is padded to, the evaluation
-   * starts again in new environments with more room. `open` gets the rule of `played` while the baseline `rule` plays.
+   * starts again in new environments with more room.
    */
   static growing<
     P extends Played & {
@@ -76,14 +90,15 @@ export class Evaluator {
       readonly instances?: number | undefined
       readonly rule?: string | undefined
     },
-  >(played: P, open: (played: P, rule?: string) => PlayedVector, engine: Engine): Evaluator {
-    const evaluator = new Evaluator(open(played), played.network, engine)
+  >(played: P, open: (played: P, how: Opening) => PlayedVector, engine: Engine): Evaluator {
+    const evaluator = new Evaluator(open(played, {}), played.network, engine)
     let current = played
     evaluator.#renew = (error) => {
       if (error !== undefined) current = withMoreRows(current, error)
       // Close the old environments first, because a simulator may not allow further instances.
       evaluator.dispose()
-      evaluator.#copies = new Copies(open(current, evaluator.#isRuled ? evaluator.#rule : undefined), current.network, engine)
+      const how = { rule: evaluator.#isRuled ? evaluator.#rule : undefined, rows: evaluator.#isAlone ? evaluator.#copies.agents : undefined }
+      evaluator.#copies = new Copies(open(current, how), current.network, engine)
     }
     const { count, runner } = evaluator.#copies
     const { match } = runner.environment
@@ -169,9 +184,8 @@ export class Evaluator {
     const isSampled = this.#isSampled(options)
     if (!this.#mayRepeat || this.#hasTriedOrders || !areAlike(played, isSampled) || (isSampled && !this.#mayProbe)) return played
     this.#hasTriedOrders = true
-    const { ended: _, progress: __, started: ___, ...quiet } = options
     const rounds = (episodes: number, tried: Order) =>
-      this.#rounds(replica, { ...quiet, episodes }, tried, { repeatsDraws: true, isCheck: true })
+      this.#rounds(replica, { ...options, ...QUIET, episodes }, tried, { repeatsDraws: true, isCheck: true })
     const probe: Probe = function* (episodes, tried) {
       return areAlike(yield* rounds(episodes, tried), false)
     }
@@ -192,9 +206,40 @@ export class Evaluator {
     for (;;) {
       trace?.splice(0)
       const loops = this.#isSampled(options) ? null : new Loops(this.#waits, options.mostLength !== undefined)
-      const played = yield* this.#rounds(replica, options, order, { trace, loops })
-      if (!loops?.wasHasty) return played
+      const replaysShared = this.#renew !== null && order !== 'in order'
+      const played = yield* this.#rounds(replica, options, order, { trace, loops, replaysShared })
+      if (!loops?.wasHasty) return yield* this.#replayShared(replica, options, order, played)
     }
+  }
+
+  /**
+   * Plays each episode of a shared fault again in a single instance, so that only those count as broken which break by themselves. If none
+   * of a fault's episodes does, the first stays broken, because the policy may cause a fault that does not follow the seed.
+   */
+  *#replayShared(replica: ActingReplica, options: EvaluationOptions, order: Order, played: Episodes): Playing<Episodes> {
+    const byFault = Map.groupBy(played.keys(), (at) => played[at]?.sharedFault)
+    byFault.delete(undefined)
+    if (byFault.size === 0) return played
+    const result = [...played]
+    this.#isAlone = true
+    this.#renew!()
+    try {
+      for (const [fault, episodes] of byFault) {
+        for (const from of episodes) {
+          const loops = this.#isSampled(options) ? null : new Loops(this.#waits, options.mostLength !== undefined)
+          const alone = { ...options, ...QUIET, episodes: from + 1 }
+          result[from] = { ...(yield* this.#rounds(replica, alone, order, { from, loops }))[from]!, copy: played[from]!.copy, sharedFault: fault }
+        }
+        if (episodes.some((at) => result[at]!.end === 'broken')) continue
+        const suspects = episodes.map((episode) => ({ episode, seed: played[episode]!.seed }))
+        if (options.broken === 'fails') throw brokenError(suspects, fault)
+        result[episodes[0]!] = played[episodes[0]!]!
+      }
+    } finally {
+      this.#isAlone = false
+    }
+    this.#renew!()
+    return result
   }
 
   #rounds(replica: ActingReplica, options: EvaluationOptions, order: Order, how: Partial<Way>): Playing<Episodes> {
@@ -212,6 +257,8 @@ export class Evaluator {
       trace: null,
       repeatsDraws: false,
       isCheck: false,
+      from: 0,
+      replaysShared: false,
       ...how,
     }
     return new Rounds(replica, options, way).play()
@@ -221,7 +268,7 @@ export class Evaluator {
   #resultOf(played: Episodes, options: EvaluationOptions, counted = played, dependsOnCopy = false): Evaluation {
     for (const episode of played) if (episode !== null && episode.end !== 'broken') this.#worst = Math.min(this.#worst, episode.value)
     const isFloored = (options.broken ?? 'worst') === 'worst'
-    const fault = this.#copies.runner.environment.faults?.last?.message
+    const fault = (this.#copies.runner.environment.faults?.last ?? played.find((episode) => episode?.sharedFault)?.sharedFault)?.message
     if (isFloored && this.#worst === Number.POSITIVE_INFINITY) {
       throw new GrapevineError('environment_failed', 'local', `The environment failed in every episode. ${fault ?? ''}`.trim())
     }
@@ -251,10 +298,10 @@ export class Evaluator {
   }
 
   /** The trace of the first steps of an evaluation, in the instances that are open. */
-  #replay(replica: ActingReplica, { ended: _, progress: __, ...options }: EvaluationOptions): string {
+  #replay(replica: ActingReplica, options: EvaluationOptions): string {
     const trace: number[] = []
     try {
-      const playing = this.#rounds(replica, options, this.#orderOf(options), { trace, isCheck: true })
+      const playing = this.#rounds(replica, { ...options, ...QUIET }, this.#orderOf(options), { trace, isCheck: true })
       for (let step = 0; step < TRACED_STEPS; step++) playing.next()
     } catch (error) {
       this.#renew!(error)

@@ -23,9 +23,9 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   /** In a game: parameters for the same network that play in place of the opponent. */
   readonly snapshot?: Float32Array
   /** Called for each episode that counts towards the result. */
-  readonly ended?: EpisodeEnd
+  readonly ended?: EpisodeEnd | undefined
   /** Called after the first reset of new environments. */
-  readonly started?: () => void
+  readonly started?: (() => void) | undefined
   /** Called after each step. */
   readonly progress?: EvaluationProgress | undefined
 }

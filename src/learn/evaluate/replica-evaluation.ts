@@ -11,14 +11,14 @@ import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluato
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS } from '../limits.ts'
-import { environmentsInWorkers } from './environments.ts'
+import { evaluationEnvironments } from './environments.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { Evaluator } from './evaluate.ts'
 
 /** Creates an evaluator for the replicas of a learner with these settings. Passes on the errors of its environments and engine. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
   const { engine, backend, deterministic } = settings
-  return Evaluator.growing(settings, environmentsInWorkers, await createEngine(engine, { backend, deterministic, threads: 1 }))
+  return Evaluator.growing(settings, evaluationEnvironments, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
 /** Runs the greedy and the sampled evaluation, or only the one that `plan` describes, yielding after each vector step. */

@@ -11,7 +11,7 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Random, RowRandom } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
-import { brokenError } from './broken.ts'
+import { brokenError, type Fault } from './broken.ts'
 import type { Copies } from './copies.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { type Loops, WATCHED_FROM_STEP } from './loops.ts'
@@ -32,6 +32,8 @@ export interface Episode {
   readonly length: number
   /** `cut` at the limit of steps, cut there or sooner while it was `stuck` in a loop, or `broken` by a fault of the environment. */
   readonly end: 'whole' | 'cut' | 'stuck' | 'broken'
+  /** A fault that ended this episode together with others, and does not say which of them caused it. */
+  readonly sharedFault?: Fault | undefined
   readonly info?: EpisodeInfo | undefined
   /** A hash of the first observation. */
   readonly start: number
@@ -61,6 +63,10 @@ export interface Way {
   readonly trace: number[] | null
   /** Makes all episodes sample their actions with the same random numbers, so that only the environment can make them differ. */
   readonly repeatsDraws: boolean
+  /** The first episode to play. The earlier ones stay null. */
+  readonly from: number
+  /** Whether the caller plays the episodes of a shared fault again, each alone. Such a fault then does not end the evaluation. */
+  readonly replaysShared: boolean
 }
 
 /** A copy's running episode. The copy plays the episodes from `episode` up to, but not including, `end`. */
@@ -87,7 +93,7 @@ export class Rounds {
   #copies!: Copies
   #turns: Turn[] = []
   /** The number of episodes that rounds have begun. */
-  #dealt = 0
+  #dealt: number
   /** Whether an instance failed in this round's reset. It was then made anew with another seed. */
   #wasReseeded = false
   /** The episodes that the step in progress has ended. They are judged after it, when its faults are known. */
@@ -97,6 +103,7 @@ export class Rounds {
     this.#replica = replica
     this.#options = options
     this.#way = way
+    this.#dealt = way.from
     this.#first = seedsFrom(options.seed)
     this.#episodes = Array(options.episodes).fill(null)
     this.#now = { played: 0, episodes: options.episodes, steps: 0 }
@@ -195,7 +202,8 @@ export class Rounds {
     const lost = fault === undefined ? [] : all.filter(({ copy }) => copies.runner.wasTruncated(copy * copies.agents, copies.agents))
     const broken = marked.length > 0 ? marked : lost
     const counted = broken.filter(({ copy }) => copies.isPlaying(copy))
-    if (this.#options.broken === 'fails' && (counted.length > 0 || (fault !== undefined && broken.length === 0))) {
+    const sharedFault = this.#way.replaysShared && marked.length === 0 && lost.length > 1 && counted.length > 0 ? fault : undefined
+    if (this.#options.broken === 'fails' && !sharedFault && (counted.length > 0 || (fault !== undefined && broken.length === 0))) {
       const episodes = counted.map(({ copy }) => this.#turns[copy]!.episode)
       throw brokenError(
         episodes.map((episode) => ({ episode, seed: this.#seedOf(episode) })),
@@ -205,7 +213,7 @@ export class Rounds {
     for (const ended of all) {
       if (!copies.isPlaying(ended.copy)) continue
       if (!broken.includes(ended)) this.#way.loops?.ended(this.#turns[ended.copy]!.episode)
-      this.#record(ended.copy, { ...ended, end: broken.includes(ended) ? 'broken' : 'whole' })
+      this.#record(ended.copy, { ...ended, ...(broken.includes(ended) ? { end: 'broken', sharedFault } : { end: 'whole' }) })
       this.#goOn(ended.copy)
     }
   }
@@ -233,7 +241,7 @@ export class Rounds {
     this.#copies.leave(copy)
   }
 
-  #record(copy: number, ending: Pick<Episode, 'value' | 'length' | 'end' | 'info'>): void {
+  #record(copy: number, ending: Pick<Episode, 'value' | 'length' | 'end' | 'info' | 'sharedFault'>): void {
     const turn = this.#turns[copy]!
     const [episode, row] = [turn.episode++, copy * this.#copies.agents]
     const game = this.#copies.runner.environment.match?.ended[row]

@@ -34,6 +34,8 @@ export interface Conduct {
 /** Statistics of a policy's returns. `cut` counts the episodes that were stopped at the step limit, which enter with their return so far. */
 export interface Score extends Sample, Conduct {
   readonly cut: number
+  /** The number of episodes that a fault of the environment ended. Absent if there were none. */
+  readonly broken?: number
   /** Set if at least half of the episodes were stuck in a loop. */
   readonly loops?: true
   /** Set if all those episodes were gaining, which makes the mean a lower bound, or all were losing. */
@@ -66,9 +68,11 @@ export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
   // If no episode has ended or earned anything, their rewards may all be still to come.
   const isUnknown = played.every(({ isCut, value }) => isCut && value === 0)
   const bound = boundOf(soFar)
+  const broken = played.filter(({ isBroken }) => isBroken).length
   return {
     ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)),
     cut: soFar.length,
+    ...(broken > 0 && { broken }),
     ...(played.length > 0 && 2 * played.filter(({ isStuck }) => isStuck).length >= played.length && { loops: true }),
     ...(bound && { bound }),
     ...conductOf(played),

@@ -111,13 +111,13 @@ export class SavedEvaluator {
 
   /** Returns the evaluator, and creates it on first use. */
   opened(): Evaluator {
-    this.#evaluator ??= Evaluator.growing(this.#facts, (facts) => this.#environments(facts), this.#engine)
+    this.#evaluator ??= Evaluator.growing(this.#facts, (facts, { rows }) => this.#environments(facts, rows), this.#engine)
     return this.#evaluator
   }
 
-  #environments(facts: PolicyFacts): PlayedVector {
+  #environments(facts: PolicyFacts, rows: number | undefined): PlayedVector {
     const { id, options } = facts.environment
-    const [{ inPython, kind }, workers] = [sourceOf(id), chosenWorkers.get(this.#key) ?? 1]
+    const [{ inPython, kind }, workers] = [sourceOf(id), rows ? 1 : (chosenWorkers.get(this.#key) ?? 1)]
     const placed = {
       ...options,
       ...(inPython && workers > 1 && { processes: workers }),
@@ -125,7 +125,7 @@ export class SavedEvaluator {
       ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
     }
     const vector = evaluatedInstances(facts.environment, placed, {
-      copies: this.#copies,
+      copies: rows ?? this.#copies,
       workers,
       rule: this.#rule,
       wrappers: facts.wrappers,

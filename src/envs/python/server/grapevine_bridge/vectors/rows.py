@@ -48,7 +48,8 @@ class Rows(single.Rows):
                     return 0
                 batch = self._batches[at] = self._batch_of(at)
             chosen = numpy.frombuffer(flags, "u1", batch.used, at) != 0
-            batch.driver.row_seeds = seeds[at : at + batch.used]
+            # The spare rows of a fixed size get the actions of the used ones. With their seeds too, they add no faults of their own.
+            batch.driver.row_seeds = [seeds[at + row % batch.used] for row in range(self._size)]
             if self.autoreset:
                 # A time limit on the other side may have ended these episodes.
                 for row in numpy.flatnonzero(chosen & (batch.elapsed[: batch.used] > 0)).tolist():
