@@ -77,7 +77,9 @@ export class InnerEvaluator {
 function evaluatorInLearner({ settings, engine, watch, tell, outage }: LearnerParts): Evaluator {
   const faults = { first: 0, tell: (message: string) => outage?.isOn || tell(message) }
   const open = (played: LearnerSettings, how: Opening): PlayedVector => {
-    const made = created(played.environment.id, () => evaluationEnvironments(played, { rows: how.rows }, { faults, workers: how.rows ? 1 : workersEach(played) }))
+    const made = created(played.environment.id, () =>
+      evaluationEnvironments(played, { rows: how.rows }, { faults, workers: how.rows ? 1 : workersEach(played) }),
+    )
     // A hung step is detected as in training, but evaluation steps are not counted.
     return watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
   }

@@ -64,7 +64,7 @@ function track(job: FilesJob): UsedFiles {
     throw new GrapevineError('environment_module', 'local', message, { file: job.file })
   }
   // Discard this instance's output, because the training instances print the same.
-  const host = startLinked('files-worker', job, { name: 'files', stdout: true, stderr: true })
+  const host = startLinked('files-worker', job, { name: 'files', stdout: true, stderr: true, isCheck: true })
   try {
     return new Connection(host, giveUp).result() as UsedFiles
   } finally {

@@ -15,7 +15,11 @@ function evaluationOptions({ environment: { id, options }, inEvalEnv, files }: L
 }
 
 /** The copies are spread evenly over the workers that `evaluationWorkers` allows, unless the learner's thread places them itself. */
-export function evaluationEnvironments(settings: LearnerSettings, { rule, rows }: Opening, inLearner?: Omit<Placing, 'copies'>): PlayedVector {
+export function evaluationEnvironments(
+  settings: LearnerSettings,
+  { rule, rows }: Opening,
+  inLearner?: Omit<Placing, 'copies'>,
+): PlayedVector {
   const { environment, algorithm, machine, wrappers } = settings
   const workers = inLearner || rows ? 1 : evaluationWorkers(settings)
   const copies =

@@ -97,7 +97,10 @@ export class Evaluator {
       if (error !== undefined) current = withMoreRows(current, error)
       // Close the old environments first, because a simulator may not allow further instances.
       evaluator.dispose()
-      const how = { rule: evaluator.#isRuled ? evaluator.#rule : undefined, rows: evaluator.#isAlone ? evaluator.#copies.agents : undefined }
+      const how = {
+        rule: evaluator.#isRuled ? evaluator.#rule : undefined,
+        rows: evaluator.#isAlone ? evaluator.#copies.agents : undefined,
+      }
       evaluator.#copies = new Copies(open(current, how), current.network, engine)
     }
     const { count, runner } = evaluator.#copies
@@ -228,7 +231,11 @@ export class Evaluator {
         for (const from of episodes) {
           const loops = this.#isSampled(options) ? null : new Loops(this.#waits, options.mostLength !== undefined)
           const alone = { ...options, ...QUIET, episodes: from + 1 }
-          result[from] = { ...(yield* this.#rounds(replica, alone, order, { from, loops }))[from]!, copy: played[from]!.copy, sharedFault: fault }
+          result[from] = {
+            ...(yield* this.#rounds(replica, alone, order, { from, loops }))[from]!,
+            copy: played[from]!.copy,
+            sharedFault: fault,
+          }
         }
         if (episodes.some((at) => result[at]!.end === 'broken')) continue
         const suspects = episodes.map((episode) => ({ episode, seed: played[episode]!.seed }))

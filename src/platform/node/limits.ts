@@ -256,5 +256,5 @@ export const SYSTEM_PROGRAM_MS = 5_000
  */
 export const CLOSING_MS = 10_000
 
-/** The time for one play of a run's sample, in milliseconds. A slow simulator may take a minute to import, and another to start. */
+/** The time for one call of the user's code in a run's sample, in milliseconds. A slow simulator may take minutes to import. */
 export const SAMPLE_PLAY_MS = 180_000

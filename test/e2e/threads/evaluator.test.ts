@@ -51,7 +51,7 @@ test('an environment that crashes costs one episode, which is marked and named w
 test('an environment that hangs costs one evaluation, and the next starts anew', async () => {
   const evaluator = new ThreadEvaluator(faultySettings('a2c', { faults: faults(1), at: FAULTY_STEP, hangs: true }), 4_000)
   await evaluator.evaluate(replica, 6)
-  await assert.rejects(evaluator.evaluate(replica, 7), { message: /its environments did not move for 4 s/ })
+  await assert.rejects(evaluator.evaluate(replica, 7), { message: /its step\(\) did not return within 4 s/ })
   assert.equal((await evaluator.evaluate(replica, 7)).episodes, 20)
   await evaluator.stop()
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ClientThread } from '../../../src/platform/node/clients/thread.ts'
 import type { ComputeCalls } from '../../../src/platform/node/entries/compute-worker.ts'
-import type { PlayCalls } from '../../../src/platform/node/entries/play-worker.ts'
 import { CalledThread, type ThreadFailure } from '../../../src/platform/node/threads/called-thread.ts'
 import { openSealed, vectors } from '../../../src/store/formats/sealed-tensors.ts'
 import { joined } from '../../../src/util/bytes.ts'
@@ -23,9 +23,9 @@ test('an error costs only its call, buffers move, and an ended thread fails open
 })
 
 test('an error keeps its code and data, also when the thread could not prepare', async () => {
-  const workerData = { ...presetSettings('a2c', 'CartPole-v1'), environment: { id: 'CartPole-v9', options: {} } }
-  const thread = new CalledThread<PlayCalls>('play-worker', { workerData }, toError)
-  const error = await thread.call('step', []).catch((thrown) => thrown)
+  const settings = { ...presetSettings('a2c', 'CartPole-v1'), environment: { id: 'CartPole-v9', options: {} } }
+  const thread = new ClientThread('play', { settings, limitMs: 60_000, failed: (clause) => new Error(clause) })
+  const error = await thread.call('step').catch((thrown) => thrown)
   await thread.end()
   assert.deepEqual([error.code, error.data.id], ['unknown_environment', 'CartPole-v9'])
 })

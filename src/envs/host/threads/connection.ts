@@ -1,5 +1,5 @@
 /** The calling side of a link (link.ts). While it waits, it shows what the other thread prints. */
-import { MessageChannel, type Worker, type WorkerOptions } from 'node:worker_threads'
+import { MessageChannel, type Worker } from 'node:worker_threads'
 import { showPrinted } from '../../../util/prints.ts'
 import { drain, sharedWords } from '../../../util/threads/shared.ts'
 import { restoredError } from '../../../util/threads/thread-errors.ts'
@@ -8,7 +8,7 @@ import { beforeCall } from '../life/instances.ts'
 import { LEAVE_WATCH_MS } from '../life/limits.ts'
 import { isLeaving } from '../life/threads.ts'
 import { ANSWERED, type Answer, ASKED, type Call, ENDED, LIFE, type Link, OPENING, type Reply, WORDS } from './link.ts'
-import { startWorker } from './start-worker.ts'
+import { type Starting, startWorker } from './start-worker.ts'
 
 /** A check that runs while a caller waits for `method`, and throws to end the wait. It must throw once `life` is ENDED. */
 export type GiveUp = (life: number, waitedMs: number, method: string) => void
@@ -21,7 +21,7 @@ export function newLink(pulse?: Int32Array) {
 }
 
 /** Starts a thread, whose `workerData` holds `job` and its end of the link. The thread does not keep the process alive. */
-export function startLinked(entry: string, job: object, options: WorkerOptions = {}): Link & { readonly thread: Worker } {
+export function startLinked(entry: string, job: object, options: Starting = {}): Link & { readonly thread: Worker } {
   const { near, far } = newLink()
   const thread = startWorker(entry, { ...options, workerData: { ...job, ...far }, transferList: [far.port] })
   // The caller learns of the thread's exit from shared memory. This listener only keeps an error there from ending this thread too.

@@ -1,7 +1,4 @@
-/**
- * Starts a worker thread. The entry files are in this folder and have this file's extension: `.js` in the published package, and `.ts` in
- * the source tree.
- */
+/** Starts a worker thread that may create instances of an environment. */
 
 import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { ownEntry } from '../../../util/own-files.ts'
@@ -10,13 +7,15 @@ import { shareFlagTurns } from '../../../util/threads/v8-flags.ts'
 import { closeAtExit } from '../life/instances.ts'
 import { withInstances } from '../life/threads.ts'
 
-/** The entries whose threads only check an environment. Ctrl-C does not wait long for them (envs/host/life/threads.ts). */
-const CHECKS = ['preflight-worker', 'network-preflight-worker', 'sample-worker', 'files-worker']
+export interface Starting extends WorkerOptions {
+  /** Whether the thread only checks the user's code. Ctrl-C does not wait long for such a thread (envs/host/life/threads.ts). */
+  readonly isCheck?: boolean
+}
 
-/** `entry` is the name of a file in this folder, or a path below `src`, without its extension. */
-export function startWorker(entry: string, options: WorkerOptions): Worker {
+/** `entry` is the name of a file in platform/node/entries, or a path below `src`, without its extension. */
+export function startWorker(entry: string, { isCheck = false, ...options }: Starting): Worker {
   shareFlagTurns()
   closeAtExit()
   const path = entry.includes('/') ? entry : `platform/node/entries/${entry}`
-  return withInstances(() => newWorker(ownEntry(path), options), CHECKS.includes(entry))
+  return withInstances(() => newWorker(ownEntry(path), options), isCheck)
 }

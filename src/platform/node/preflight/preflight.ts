@@ -10,14 +10,14 @@ import { inheritDescriptions, knownDescriptions } from '../../../envs/python/tas
 import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
+import { GrapevineError } from '../../../util/errors.ts'
 import { configureNative } from '../../../util/tensorflow-installation.ts'
-import type { NetworkPreflightCalls } from '../entries/network-preflight-worker.ts'
-import type { PreflightCalls } from '../entries/preflight-worker.ts'
+import { REMOTE } from '../clients/progress.ts'
+import { ClientThread, type Running } from '../clients/thread.ts'
 import { PREFLIGHT_MS } from '../limits.ts'
-import { type Preflight, REMOTE } from './protocol.ts'
-import { PreflightThread } from './thread.ts'
+import type { Preflight } from './result.ts'
 
-export type Thread = PreflightThread<PreflightCalls>
+export type Thread = ClientThread<'check'>
 
 const ANY_IN_PYTHON = 'a Python environment'
 
@@ -44,7 +44,7 @@ export async function tryModule(path: string, options: Options = {}, { limitMs, 
     await thread.end()
     throw error
   })
-  if (found.isRemote || thread.words[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
+  if (found.isRemote || thread.progress[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
   last = { ...found, what: nameOf(path, options) }
   // The thread cannot be kept for an asynchronous module, whose instances live in a further thread that has ended with the check.
   if (!rehearses || found.isRemote || waiting !== null) await thread.end()
@@ -87,9 +87,13 @@ export function takeThread(path: string, options: Options, limitMs?: number): Th
 
 function threadFor(path: string, limitMs = PREFLIGHT_MS): Thread {
   const what = `The module ${path} cannot serve as an environment`
-  const thread: Thread = new PreflightThread('preflight-worker', 'environment_module', what, limitMs)
-  Atomics.store(thread.words, REMOTE, Number(remoteFiles.has(path)))
+  const thread = new ClientThread('check', { limitMs, failed: failing('environment_module', what) })
+  Atomics.store(thread.progress, REMOTE, Number(remoteFiles.has(path)))
   return thread
+}
+
+function failing(code: string, what: string): Running['failed'] {
+  return (clause, data) => new GrapevineError(code, 'local', `${what}: ${clause}.`, data)
 }
 
 /** The modules that a preflight has found to be asynchronous, so that later preflights need not import them twice. */
@@ -126,7 +130,7 @@ export function tryNetwork(
 ): Promise<NetworkSpec | null> {
   if (job !== null) configureNative(job)
   const what = `The module ${module.file} cannot serve as a network (${flag('network')})`
-  const thread = new PreflightThread<NetworkPreflightCalls>('network-preflight-worker', 'network_module', what, limitMs)
+  const thread = new ClientThread('network check', { limitMs, failed: failing('network_module', what) })
   const spec = job === null ? thread.call('load', module) : thread.call('build', module, job.like, job.seed, job.backend)
   return spec.finally(() => thread.end())
 }

@@ -7,12 +7,12 @@ import { playOnce, type SampleJob } from '../../../envs/rehearsal/sample/play-on
 import type { PlayApart } from '../../../envs/rehearsal/sample/trials.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import type { SampleCalls } from '../entries/sample-worker.ts'
-import { LEARNER_STOP_MS, SAMPLE_PLAY_MS } from '../limits.ts'
-import { CalledThread, type ThreadFailure } from '../threads/called-thread.ts'
-import type { ResultOf } from '../threads/serve-calls.ts'
+import { ClientThread } from '../clients/thread.ts'
+import { SAMPLE_PLAY_MS } from '../limits.ts'
 
-let ahead: CalledThread<SampleCalls> | null = null
+type Thread = ClientThread<'sample'>
+
+let ahead: Thread | null = null
 
 /** Starts the thread of the next play now, so that it has loaded its code by then. The returned function ends it if it got no play. */
 export function loadSampleAhead(): () => Promise<void> {
@@ -21,13 +21,14 @@ export function loadSampleAhead(): () => Promise<void> {
   return async () => {
     if (ahead !== thread) return
     ahead = null
-    await thread.terminate()
+    await thread.end()
   }
 }
 
 /** The module's output is discarded, because the training instances print the same. */
-function newThread(): CalledThread<SampleCalls> {
-  return new CalledThread<SampleCalls>('sample-worker', { name: 'sample', stdout: true, stderr: true }, errorOf)
+function newThread(): Thread {
+  const failed = (clause: string) => new GrapevineError('environment_failed', 'local', `In the sample's episodes, ${clause}.`)
+  return new ClientThread('sample', { limitMs: SAMPLE_PLAY_MS, failed, isSilent: true })
 }
 
 /** A play rejects when `signal` aborts, after it has closed its instance. */
@@ -36,14 +37,15 @@ export function samplePlayer(modules: readonly OwnModule[], job: Omit<SampleJob,
     signal?.throwIfAborted()
     // An environment that the user's program registered exists only in this thread.
     if (modules.length === 0 && !sourceOf(job.id).bundled) return playOnce({ ...job, sample }, { nowMs: () => performance.now() })
-    return inNewThread('play', [modules, { ...job, sample, hashSeed }], signal)
+    return inNewThread((thread) => thread.call('play', modules, { ...job, sample, hashSeed }), signal)
   }
 }
 
 /** The digests of the files in the listed folders that the environment reads from. */
 export async function listedDigests({ paths, read }: ListedFolders, signal: AbortSignal): Promise<RunSample['listed']> {
   if (read.length === 0) return []
-  const digests = await inNewThread('digests', [read.map((name) => paths.get(name)!)], signal)
+  const files = read.map((name) => paths.get(name)!)
+  const digests = await inNewThread((thread) => thread.call('digests', files), signal)
   return folded(
     read.map((name, i) => [name, digests[i]!]),
     new Set(),
@@ -51,29 +53,16 @@ export async function listedDigests({ paths, read }: ListedFolders, signal: Abor
   )
 }
 
-async function inNewThread<Name extends keyof SampleCalls>(
-  name: Name,
-  args: Parameters<SampleCalls[Name]>,
-  signal: AbortSignal | undefined,
-): Promise<ResultOf<SampleCalls, Name>> {
+async function inNewThread<T>(call: (thread: Thread) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   signal?.throwIfAborted()
   const thread = ahead ?? newThread()
   ahead = null
-  const end = () => thread.end(LEARNER_STOP_MS)
+  const end = () => thread.end()
   signal?.addEventListener('abort', end)
   try {
-    return await thread.call(name, args, { deadline: { progress: () => 0, limitMs: SAMPLE_PLAY_MS, pollMs: SAMPLE_PLAY_MS / 4 } })
+    return await call(thread)
   } finally {
     signal?.removeEventListener('abort', end)
     await end()
   }
-}
-
-function errorOf(failure: ThreadFailure): GrapevineError {
-  const how = { ended: 'was stopped', exited: 'ended its thread', stalled: `took more than ${SAMPLE_PLAY_MS / 1_000} s` }
-  return new GrapevineError(
-    'environment_failed',
-    'local',
-    `It ${failure.kind === 'threw' ? `threw "${failure.message}"` : how[failure.kind]}.`,
-  )
 }

@@ -18,7 +18,6 @@ import { playOnce } from '../../../envs/rehearsal/sample/play-once.ts'
 import { ungrantedText } from '../../../envs/rehearsal/sample/texts.ts'
 import type { Rehearsing, Stage } from '../../../envs/rehearsal/stage.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
-import { closeOnSignals } from '../interrupts.ts'
 import { SLOW_PLAY_MS } from '../limits.ts'
 import { type Thread, takeThread } from './preflight.ts'
 import { loadSampleAhead, samplePlayer } from './sample-thread.ts'
@@ -125,7 +124,7 @@ export class ThreadStage implements Stage {
       return this.thread().call('sample', ...this.subject(), { options: added, sample, hashSeed })
     const { id, options, module } = this.#environment
     const play = samplePlayer(module === undefined ? [] : [module], { id, options: { ...options, ...added }, use: { role: 'check' } })
-    return play(sample, hashSeed).finally(closeOnSignals())
+    return play(sample, hashSeed)
   }
 
   readonly files: Stage['files'] = (added) => {

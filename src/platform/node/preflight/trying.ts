@@ -25,7 +25,8 @@ import { imageOf } from '../../../envs/wrappers/image.ts'
 import { holesProblem, imagesIn } from '../../../learn/defaults/images.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
-import type { Preflight, Stage } from './protocol.ts'
+import type { Stage } from '../clients/progress.ts'
+import type { Preflight } from './result.ts'
 import { timedVector, warmUp } from './timed.ts'
 
 export interface Trying extends Player {

@@ -6,9 +6,9 @@
  *   const digest = await thread.call('digest', [values])
  *   await thread.end()
  */
-import type { Worker, WorkerOptions } from 'node:worker_threads'
+import type { Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/host/life/threads.ts'
-import { startWorker } from '../../../envs/host/threads/start-worker.ts'
+import { type Starting, startWorker } from '../../../envs/host/threads/start-worker.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { restoredError } from '../../../util/threads/thread-errors.ts'
 import type { CallMessage, Calls, ReplyMessage, ResultOf } from './serve-calls.ts'
@@ -43,7 +43,7 @@ export class CalledThread<Api extends Calls> {
   #nextId = 0
   #over: ThreadFailure | null = null
 
-  constructor(entry: string, options: WorkerOptions, toError: (failure: ThreadFailure) => Error) {
+  constructor(entry: string, options: Starting, toError: (failure: ThreadFailure) => Error) {
     this.#toError = toError
     this.#worker = startWorker(entry, options)
     this.#worker.on('message', (reply: ReplyMessage) => this.#settle(reply))

@@ -7,21 +7,20 @@ import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluato
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import type { EvaluatorCalls, EvaluatorData } from '../entries/evaluator-worker.ts'
-import { ACTOR_HANG_MS, ACTOR_WATCH_MS, LEARNER_STOP_MS } from '../limits.ts'
-import { CalledThread, type ThreadFailure } from './called-thread.ts'
+import { ClientThread } from '../clients/thread.ts'
+import { ACTOR_HANG_MS } from '../limits.ts'
 
-type Thread = CalledThread<EvaluatorCalls>
+type Thread = ClientThread<'evaluation'>
 
 export class ThreadEvaluator implements ReplicaEvaluator {
-  readonly #data: EvaluatorData
+  readonly #settings: LearnerSettings
   readonly #hangMs: number
   #thread: Thread | null = null
   #stopped = false
 
   /** Tests pass a shorter `hangMs`. */
   constructor(settings: LearnerSettings, hangMs = ACTOR_HANG_MS) {
-    this.#data = { settings, beats: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
+    this.#settings = settings
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)
   }
 
@@ -34,7 +33,7 @@ export class ThreadEvaluator implements ReplicaEvaluator {
   }
 
   describe(): Promise<EvaluatorFacts> {
-    return this.#inThread((thread, options) => thread.call('describe', [], options))
+    return this.#inThread((thread) => thread.call('describe'))
   }
 
   evaluate(
@@ -42,41 +41,38 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     seed: number,
     plan?: EvaluationPlan,
   ): Promise<EvaluationReturns> {
-    return this.#inThread((thread, options) => thread.call('evaluate', [{ parameters, normalisers }, seed, plan], options))
+    return this.#inThread((thread) => thread.call('evaluate', { parameters, normalisers }, seed, plan))
   }
 
   #started(): Thread {
     if (this.#thread === null || this.#thread.isOver)
-      this.#thread = new CalledThread('evaluator-worker', { workerData: this.#data, name: 'evaluator' }, (failure) => this.#error(failure))
+      this.#thread = new ClientThread('evaluation', {
+        settings: this.#settings,
+        limitMs: this.#hangMs,
+        failed: (clause) => this.#error(clause),
+      })
     return this.#thread
   }
 
-  async #inThread<T>(call: (thread: Thread, options: Parameters<Thread['call']>[2]) => Promise<T>): Promise<T> {
-    if (this.#stopped) throw this.#error({ kind: 'ended' })
+  async #inThread<T>(call: (thread: Thread) => Promise<T>): Promise<T> {
+    if (this.#stopped) throw this.#error()
     const thread = this.#started()
-    const progress = () => Atomics.load(this.#data.beats, 0)
-    const deadline = { progress, limitMs: this.#hangMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#hangMs) }
     try {
-      return await call(thread, { deadline })
+      return await call(thread)
     } catch (error) {
-      await thread.end(LEARNER_STOP_MS)
+      await thread.end()
       throw error
     }
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    await this.#thread?.end(LEARNER_STOP_MS)
+    await this.#thread?.end()
   }
 
-  #error(failure: ThreadFailure): GrapevineError<'evaluation_failed'> {
-    const reasons = {
-      ended: 'this peer is stopping',
-      exited: 'its thread ended by itself',
-      stalled: `its environments did not move for ${Math.round(this.#hangMs / 1_000)} s`,
-    }
-    const reason = failure.kind === 'threw' ? `it threw "${failure.message}"` : reasons[failure.kind]
-    const message = `The evaluation was given up because ${reason}; the next one starts in a new thread.`
+  #error(clause?: string): GrapevineError<'evaluation_failed'> {
+    const reason = this.#stopped ? 'this peer is stopping' : clause
+    const message = `The evaluation in ${this.#settings.environment.id} was given up because ${reason}. The next one starts in a new thread.`
     return new GrapevineError('evaluation_failed', 'local', message, { reason })
   }
 }

@@ -3,13 +3,13 @@
  * PLAY_REPLICA_MS. An error is reported once and ends the playing, but does not affect training.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { stepPatienceMs } from '../../../envs/identity/source.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlayFrame } from '../../../ports/play.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { messageOf } from '../../../util/errors.ts'
-import type { PlayCalls } from '../entries/play-worker.ts'
-import { PLAY_REPLICA_MS, PLAY_STEP_MS } from '../limits.ts'
-import { CalledThread } from './called-thread.ts'
+import { ClientThread } from '../clients/thread.ts'
+import { ACTOR_HANG_MS, PLAY_REPLICA_MS, PLAY_STEP_MS } from '../limits.ts'
 
 export interface Audience {
   show(frame: PlayFrame): void
@@ -18,11 +18,9 @@ export interface Audience {
 
 /** `replica` returns the current parameters. The returned function stops playing, and resolves when the thread has exited. */
 export function playPolicy(settings: LearnerSettings, replica: () => Promise<Replica>, audience: Audience): () => Promise<void> {
-  const thread = new CalledThread<PlayCalls>(
-    'play-worker',
-    { workerData: settings, name: 'player' },
-    (failure) => new Error(failure.kind === 'threw' ? failure.message : "The player's thread ended by itself."),
-  )
+  const { id } = settings.environment
+  const failed = (clause: string) => new Error(`${id} cannot be shown, because ${clause}.`)
+  const thread = new ClientThread('play', { settings, limitMs: stepPatienceMs(id, ACTOR_HANG_MS), failed })
   const ending = new AbortController()
   const { signal } = ending
   const end = () => {
@@ -37,12 +35,12 @@ export function playPolicy(settings: LearnerSettings, replica: () => Promise<Rep
   const loaded = Promise.withResolvers<void>()
   const load = async () => {
     const { parameters, normalisers, version } = await replica()
-    await thread.call('load', [{ parameters, normalisers }, version])
+    await thread.call('load', { parameters, normalisers }, version)
     loaded.resolve()
   }
   const play = async () => {
     for (;;) {
-      const frame = await thread.call('step', [])
+      const frame = await thread.call('step')
       signal.throwIfAborted()
       audience.show(frame)
       await sleep(PLAY_STEP_MS, undefined, { signal })

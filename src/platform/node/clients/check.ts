@@ -1,12 +1,8 @@
-/**
- * Entry point of the preflight thread, which imports the environment that the user named with --env and tries it out before a run starts. A
- * shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
- */
+/** The client that imports the environment that the user named with --env, and tries it out before a run starts. */
 
-import { workerData } from 'node:worker_threads'
 import type { Options } from '../../../envs/contract/options/options.ts'
 import { mayProbe } from '../../../envs/host/grants.ts'
-import { closeInstances, watchCalls } from '../../../envs/host/life/instances.ts'
+import { closeInstances } from '../../../envs/host/life/instances.ts'
 import { namedSource, sourceOf } from '../../../envs/identity/source.ts'
 import type { Glance } from '../../../envs/loading/glance.ts'
 import { awaitingIfNeeded, glanceAtModule, loadOwnModule } from '../../../envs/loading/own-module.ts'
@@ -19,11 +15,11 @@ import { findEnvironment } from '../../../envs/registry.ts'
 import { type Alone, type Depth, playAgain, playAlone, playDelay, type Replay } from '../../../envs/rehearsal/plays.ts'
 import { playOnce, type SampleJob } from '../../../envs/rehearsal/sample/play-once.ts'
 import { controlChance } from '../../../envs/rehearsal/seeded-chance.ts'
-import { CALLS, enter, type Preflight, REMOTE, type Stage } from '../preflight/protocol.ts'
+import type { Preflight } from '../preflight/result.ts'
 import { examine, type Tried, tryOut } from '../preflight/trying.ts'
-import { serveCalls } from '../threads/serve-calls.ts'
+import { enter, REMOTE, type Stage } from './progress.ts'
 
-const stage: Int32Array = workerData
+let stage: Int32Array
 const nowMs = () => performance.now()
 const player = { nowMs, chance: controlChance() }
 const enterStage = (name: Stage) => enter(stage, name)
@@ -62,7 +58,7 @@ function played<T>(path: string, options: Options, descriptions: Descriptions, p
   })
 }
 
-const calls = {
+const CALLS = {
   /** Loads a Python environment, and times a few of its steps. */
   describe(path: string, options: Options): Descriptions {
     enterStage('check')
@@ -100,13 +96,10 @@ const calls = {
     ),
 }
 
-export type PreflightCalls = typeof calls
-
-// A Python environment may take seconds to import, so all plays of this thread use one process. Its bridge thread is started now.
-keepPythonProcess()
-if (hasTemplate()) loadBridgeAhead()
-watchCalls((call) => {
-  Atomics.add(stage, CALLS, 1)
-  if (call !== undefined) enterStage(call)
-})
-serveCalls(calls)
+export function calls(progress: Int32Array): typeof CALLS {
+  stage = progress
+  // A Python environment may take seconds to import, so all plays of this thread use one process. Its bridge thread is started now.
+  keepPythonProcess()
+  if (hasTemplate()) loadBridgeAhead()
+  return CALLS
+}

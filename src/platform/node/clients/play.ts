@@ -1,12 +1,7 @@
-/**
- * Entry point of the thread that plays the policy for the dashboard. It uses the newest replica that it was given, makes one step per call,
- * and runs at a low CPU priority.
- */
-import { workerData } from 'node:worker_threads'
+/** The client that plays the newest replica that it was given for the dashboard. It makes one step per call, at a low CPU priority. */
 import { createEngine } from '../../../engines/create.ts'
 import { UNHEARD } from '../../../envs/host/supervisor.ts'
 import { usedFor } from '../../../envs/identity/role.ts'
-import { dedicateThread } from '../../../envs/loading/records/guard.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { playedVector } from '../../../learn/evaluate/match.ts'
 import { Player } from '../../../policies/player.ts'
@@ -15,21 +10,15 @@ import type { PlayFrame } from '../../../ports/play.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { PLAY_NICENESS } from '../limits.ts'
-import { registerOwn } from '../own-network.ts'
 import { lowerPriority } from '../priority.ts'
 import { FeatureImportance } from '../threads/feature-importance.ts'
-import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { forPage } from '../threads/png.ts'
-import { serveCalls } from '../threads/serve-calls.ts'
+import { loadForPlaying } from './playing.ts'
 
-export type PlayCalls = Awaited<ReturnType<typeof prepare>>
-
-async function prepare(settings: LearnerSettings) {
+export async function calls(progress: Int32Array, settings: LearnerSettings) {
   lowerPriority(PLAY_NICENESS)
-  inheritKernelRanking()
   const use = { role: 'eval', yields: true } as const
-  dedicateThread(use, settings.environment.options)
-  await registerOwn(settings)
+  await loadForPlaying(progress, settings, use)
   const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
@@ -50,5 +39,3 @@ async function prepare(settings: LearnerSettings) {
     },
   }
 }
-
-serveCalls(prepare(workerData))

@@ -1,4 +1,4 @@
-/** Entry point of the thread that plays a run's sample once. It runs at the learner's low priority, and closes its instance when it exits. */
+/** The client that plays a run's sample once, at the learner's low priority. */
 
 import { fileDigest } from '../../../envs/identity/files/digest.ts'
 import { DIGEST_DIGITS } from '../../../envs/identity/files/limits.ts'
@@ -12,21 +12,20 @@ import { controlChance } from '../../../envs/rehearsal/seeded-chance.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { lowerPriority } from '../priority.ts'
-import { serveCalls } from '../threads/serve-calls.ts'
+import { enter } from './progress.ts'
 
-const chance = controlChance()
-
-const calls = {
-  async play(modules: readonly OwnModule[], job: SampleJob): Promise<Play> {
-    if (sourceOf(job.id).inPython) loadBridgeAhead()
-    dedicateThread(job.use, job.options)
-    for (const module of modules) await registerOwnModule(module)
-    return playOnce(job, { nowMs: () => performance.now(), chance })
-  },
-  digests: (paths: readonly string[]): string[] => paths.map((path) => fileDigest(path).slice(0, DIGEST_DIGITS)),
+export function calls(progress: Int32Array) {
+  const chance = controlChance()
+  lowerPriority(LEARNER_NICENESS)
+  return {
+    async play(modules: readonly OwnModule[], job: SampleJob): Promise<Play> {
+      if (sourceOf(job.id).inPython) loadBridgeAhead()
+      dedicateThread(job.use, job.options)
+      enter(progress, 'import')
+      for (const module of modules) await registerOwnModule(module)
+      enter(progress, 'check')
+      return playOnce(job, { nowMs: () => performance.now(), chance })
+    },
+    digests: (paths: readonly string[]): string[] => paths.map((path) => fileDigest(path).slice(0, DIGEST_DIGITS)),
+  }
 }
-
-export type SampleCalls = typeof calls
-
-lowerPriority(LEARNER_NICENESS)
-serveCalls(calls)

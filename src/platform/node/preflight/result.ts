@@ -1,28 +1,8 @@
-/** The result of a preflight (a trial of the user's environment or network before a run), and the shared memory that shows its progress. */
+/** The result of a preflight (a trial of the user's environment before a run). */
 
 import type { Glance } from '../../../envs/loading/glance.ts'
 import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
-
-/** The stages of a preflight. `load` runs Grapevine's own code, and the others run the user's module. */
-export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'build', 'pass'] as const
-
-export type Stage = (typeof STAGES)[number]
-
-/** Indices into the shared Int32 array. STAGE holds an index into STAGES, and CALLS counts the calls of the environment. */
-export const STAGE = 0
-export const CALLS = 1
-/**
- * The index of a flag that is 1 if the module is asynchronous. The main thread sets the flag at the start if it already knows, and
- * otherwise the preflight thread sets the flag when it finds out.
- */
-export const REMOTE = 2
-export const PREFLIGHT_WORDS = 3
-
-/** Records that the preflight thread has entered the stage `name`. */
-export function enter(stage: Int32Array, name: Stage): void {
-  Atomics.store(stage, STAGE, STAGES.indexOf(name))
-}
 
 export interface Preflight {
   readonly id: string

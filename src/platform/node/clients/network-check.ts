@@ -1,19 +1,12 @@
-/**
- * Entry point of the preflight thread, which tries out a custom network before a run starts. It builds the model and runs one forward and
- * one backward pass. A shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
- */
-import { workerData } from 'node:worker_threads'
+/** The client that tries out a custom network before a run starts. It builds the model, and runs one forward and one backward pass. */
 import { tryOut } from '../../../engines/own-preflight.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
 import type { BackendName, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { buildOwnNetwork, importNetworkModule } from '../own-network.ts'
-import { enter } from '../preflight/protocol.ts'
-import { serveCalls } from '../threads/serve-calls.ts'
+import { enter } from './progress.ts'
 
-const stage: Int32Array = workerData
-
-const calls = {
+export const calls = (stage: Int32Array) => ({
   async load(module: OwnModule): Promise<null> {
     enter(stage, 'import')
     await importNetworkModule(module)
@@ -27,8 +20,4 @@ const calls = {
     tryOut(backend, network, module.file)
     return network
   },
-}
-
-export type NetworkPreflightCalls = typeof calls
-
-serveCalls(calls)
+})
