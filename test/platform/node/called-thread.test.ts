@@ -29,3 +29,9 @@ test('an error keeps its code and data, also when the thread could not prepare',
   await thread.end()
   assert.deepEqual([error.code, error.data.id], ['unknown_environment', 'CartPole-v9'])
 })
+
+test('a client without a deadline is never taken for hung', async () => {
+  const settings = presetSettings('a2c', 'CartPole-v1')
+  const thread = new ClientThread('evaluation', { settings, limitMs: Number.POSITIVE_INFINITY, failed: (clause) => new Error(clause) })
+  assert.deepEqual((await thread.call('describe').finally(() => thread.end())).choices, [2])
+})

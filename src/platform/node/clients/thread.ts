@@ -7,13 +7,13 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 import type { CallsOf, Client, ClientJob } from '../entries/client-worker.ts'
 import { closeOnSignals } from '../interrupts.ts'
-import { LEARNER_STOP_MS } from '../limits.ts'
+import { ACTOR_WATCH_MS, LEARNER_STOP_MS } from '../limits.ts'
 import { CalledThread } from '../threads/called-thread.ts'
 import type { ResultOf } from '../threads/serve-calls.ts'
 import { CALLS, PROGRESS_WORDS, type Stage, stageOf } from './progress.ts'
 
 export interface Running {
-  /** The time that one call of the user's code may take. */
+  /** The time that one call of the user's code may take. It is infinite where a channel has its own deadline. */
   readonly limitMs: number
   /** Makes the error from a clause, such as `its step() did not return within 30 s`. `stalled` repeats the clause after a hang. */
   failed(clause: string, data: { readonly stage: Stage; readonly stalled?: string }): Error
@@ -59,7 +59,7 @@ export class ClientThread<Name extends Client> {
       const { stage } = stageOf(this.progress)
       return stage === 'load' ? null : `${stage} ${Atomics.load(this.progress, CALLS)}`
     }
-    const deadline = { progress, limitMs: this.#limitMs, pollMs: this.#limitMs / 4 }
+    const deadline = { progress, limitMs: this.#limitMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#limitMs / 4) }
     return this.#thread.call(name, args, { deadline }).finally(this.#isCheck ? closeOnSignals() : undefined)
   }
 
