@@ -47,11 +47,11 @@ export const study: Study<RaceRun> = {
       text: markdownTable(columns, races.filter(({ side }) => side !== 'one').flatMap(linesOf)),
       picture: {
         title: 'Three MuJoCo tasks at 100 steps a second for each peer',
-        threshold: null,
+        rankings: [],
         labels: {
           x: 'seconds of training',
           y: "return, from untrained (0) to one peer's best (1)",
-          band: 'quartiles over tasks and seeds',
+          band: 'A line is the median over tasks and seeds, in a band between the quartiles.',
         },
         panels: [{ title: 'real processes on one machine', curves: [...Map.groupBy(races, ({ side }) => side)].map(curveOf) }],
       },
@@ -91,15 +91,15 @@ function scaledCurves({ results, alone }: Race): (readonly [seconds: number, sco
   return results.map(({ curve }) => curve!.map(([seconds, value]) => [seconds, (value - untrained) / (best - untrained)]))
 }
 
-function curveOf([side, races]: [string, readonly Race[]]) {
+function curveOf([side, races]: [string, readonly Race[]], look: number) {
   const curves = races.flatMap(scaledCurves)
   const end = Math.min(...curves.map((curve) => curve.at(-1)![0]))
   const points = Array.from({ length: Math.floor(end / PLOTTED_SECONDS) }, (_, i) => {
     const seconds = (i + 1) * PLOTTED_SECONDS
     const near = curves.map((curve) => mean(curve.flatMap(([at, score]) => (Math.abs(at - seconds) <= PLOTTED_SECONDS ? score : []))))
-    return { steps: seconds, low: quantile(near, 0.25), median: quantile(near, 0.5), high: quantile(near, 0.75) }
+    return { x: seconds, low: quantile(near, 0.25), centre: quantile(near, 0.5), high: quantile(near, 0.75) }
   })
   // A run has no return before its first evaluation.
   const start = Math.max(...curves.map((curve) => curve[0]![0]))
-  return { name: LABELS[side] ?? side, points: points.filter(({ steps }) => steps + PLOTTED_SECONDS >= start) }
+  return { label: LABELS[side] ?? side, look, band: points.filter(({ x }) => x + PLOTTED_SECONDS >= start), tails: [] }
 }

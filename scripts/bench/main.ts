@@ -5,7 +5,7 @@
 
 import { readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { drawPicture } from '../../src/sim/compare/picture.ts'
+import { drawPicture } from '../../src/observe/comparison/picture.ts'
 import { headOf, misuse, refuse } from '../usage.ts'
 import { endIdleChildren, measureInChild } from './runner/child.ts'
 import { planStudy } from './runner/plan.ts'

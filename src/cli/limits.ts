@@ -85,3 +85,6 @@ export const PROGRESS = { leastMs: 20_000, share: 0.2 }
 
 /** The file in the data folder of a compared run that holds the policy which was scored. */
 export const POLICY_FILE = 'policy.safetensors'
+
+/** A report's animations show the median of this many episodes, which is seldom outside the middle half of all. */
+export const FILM_CANDIDATES = 9

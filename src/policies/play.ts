@@ -22,6 +22,8 @@ import { replicaOf } from './saved-statistics.ts'
 export interface PlayOptions {
   readonly deterministic: boolean
   readonly seed: number
+  /** Which episode of an evaluation with this seed is played. The default is the first. */
+  readonly episode?: number
   /** The opponent in a two-player game, where the policy is player 0. Defaults to the opponent of the policy's run. */
   readonly opponent?: OpponentChoice | undefined
   /** The size of a frame in pixels. */
@@ -45,7 +47,7 @@ export interface PlayedEpisode {
 export function* playPictures(
   policy: PolicyFile,
   engine: Engine,
-  { deterministic, seed, opponent, width, height, maxFrames, isLate }: PlayOptions,
+  { deterministic, seed, episode = 0, opponent, width, height, maxFrames, isLate }: PlayOptions,
 ): Generator<Uint8Array, PlayedEpisode> {
   const { environment, network } = policy.facts
   const { id, options } = environment
@@ -70,9 +72,10 @@ export function* playPictures(
       ended = { episodeReturn, steps, isOver: true }
     })
     runner.load(replicaOf(policy))
-    runner.reset(seedsFrom(seed))
+    runner.reset(seedsFrom(seed) + episode)
     picture = single.render()
-    const random = deterministic ? null : seededRandom(seed, 'policy')
+    const rows = Array.from({ length: vector.count }, (_, agent) => seededRandom(seed, 'episode', episode, agent))
+    const random = deterministic ? null : Object.assign(seededRandom(seed, 'evaluation'), { rows })
     for (let frame = 1; ; frame++) {
       yield rasterise(withAspect(picture, width / height), width, height)
       if (ended !== null) return ended

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parse } from 'csv-parse/sync'
-import { curvesPicture } from '../../src/cli/pages/curves-picture.ts'
+import { arranged, pictureOf } from '../../src/cli/pages/compared-runs.ts'
+import { drawPicture } from '../../src/observe/comparison/picture.ts'
 import { curvesCsv } from '../../src/observe/reports/curves-csv.ts'
 import { RunRecord } from '../../src/observe/reports/run-record.ts'
 import { bySetting, type LabelledReport } from '../../src/observe/reports/seeds.ts'
@@ -24,8 +25,20 @@ function recordOf(returns: readonly number[], peers = 1): RunRecord {
 
 function run(seed: number, record: RunRecord, more: Partial<LabelledReport> = {}): LabelledReport {
   const replica = { run: 'ab', peer: 'me' }
-  return { label: `run ${seed}`, title: 'walk', name: null, record, replica, manifest: { seed }, settings: {}, ...more } as LabelledReport
+  return {
+    label: `run ${seed}`,
+    title: 'walk',
+    name: null,
+    record,
+    replica,
+    manifest: { seed },
+    settings: {},
+    checkpoints: [],
+    ...more,
+  } as LabelledReport
 }
+
+const pictured = (runs: readonly LabelledReport[]) => drawPicture(pictureOf(arranged(runs)))
 
 function table(runs: readonly LabelledReport[], ...columns: readonly string[]): string[] {
   const rows = parse<Record<string, string>>(curvesCsv(bySetting(runs)).join(''), { columns: true })
@@ -63,9 +76,9 @@ test("the final policy has the summary's figure, and an earlier evaluation its o
 })
 
 test('seeds are drawn as their mean in a band, and one that ran much longer continues alone', () => {
-  const drawn = (...seeds: number[][]) => curvesPicture(bySetting(seeds.map((returns, i) => run(i, recordOf(returns)))))!
+  const drawn = (...seeds: number[][]) => pictured(seeds.map((returns, i) => run(i, recordOf(returns))))
   const heights = (picture: string, shape: string) =>
-    [...picture.matchAll(new RegExp(`<${shape} class="c0" points="([^"]*)"`, 'g'))].map(([, points]) => [
+    [...picture.matchAll(new RegExp(`<${shape} class="c0[^"]*" points="([^"]*)"`, 'g'))].map(([, points]) => [
       ...new Set(points!.split(' ').map((point) => Number(point.split(',')[1]))),
     ])
   const picture = drawn([0, 0], [2, 2], [10, 10])
@@ -73,7 +86,28 @@ test('seeds are drawn as their mean in a band, and one that ran much longer cont
   const [top, bottom] = heights(picture, 'polygon')[0]!
   assert.deepEqual(heights(picture, 'polyline'), [[Number((bottom! + 0.4 * (top! - bottom!)).toFixed(1))]])
   assert.equal(heights(drawn([0, 0], [2, 2, 2, 2]), 'polyline').length, 2)
-  assert.equal(drawn([1]), null)
+  assert.match(drawn([1]), /class="c0 dot"/)
+})
+
+test('a run without points is named, and neither drawn nor counted', () => {
+  const picture = pictured([[1, 2], [3, 4], []].map((returns, i) => run(i, recordOf(returns))))
+  assert.match(picture, />walk \(2 seeds\)<[\s\S]*>run 2 has no points/)
+})
+
+test('runs with other names or budgets, and one that was cut short, get lines of their own', () => {
+  const [whole, stopped] = ['steps', 'stopped'].map((reason) => ({ summary: { reason, source: 'training' } as RunSummary }))
+  const labels = (...all: Partial<LabelledReport>[]) =>
+    arranged(all.map((more, i) => run(i, recordOf([1, 2]), { ...whole, ...more }))).settings.map(({ label }) => label)
+  const named = (name: string, steps = 1) => ({ name, label: name, settings: { until: { steps } } })
+  assert.deepEqual(labels(named('baseline'), named('short a2c')), ['baseline', 'short a2c'])
+  assert.deepEqual(labels(named('try 1', 40), named('try 2', 10)), ['try 1', 'try 2'])
+  assert.deepEqual(labels(named('try 1'), named('try 2')), ['walk (2 seeds)'])
+  assert.deepEqual(labels({}, {}, stopped!), ['walk (2 seeds)', 'run 2'])
+})
+
+test('an axis has exact ticks', () => {
+  assert.match(pictured([run(1, recordOf([-1400, -1300]))]), />-1380<[\s\S]*>-1320</)
+  assert.match(pictured([run(1, recordOf([-1400, -1280]))]), />-1325</)
 })
 
 test('names stay text', () => {
@@ -82,5 +116,5 @@ test('names stay text', () => {
   record.takeStatus({ ...status, peerName: '@SUM(1)' }, 2)
   const runs = [run(1, record, { label: name, title: name })]
   assert.equal(table(runs, 'run', 'setting', 'peer')[0], `'${name}|'${name}|'@SUM(1)`)
-  assert.doesNotMatch(curvesPicture(bySetting(runs))!, /<script|&(?![\w#]+;)|[^\P{Cc}\n]/u)
+  assert.doesNotMatch(pictured(runs), /<script|&(?![\w#]+;)|[^\P{Cc}\n]/u)
 })

@@ -1,7 +1,7 @@
 /** The results of a study as Markdown tables and as a plot. */
-import { curveOf } from '../../../src/sim/compare/curves.ts'
+import { panelOf } from '../../../src/observe/comparison/model.ts'
+import { drawPicture } from '../../../src/observe/comparison/picture.ts'
 import { quantile, timesFewer } from '../../../src/sim/compare/groups.ts'
-import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { MIN_INTERVAL_SEEDS, short } from '../../../src/sim/compare/table.ts'
 import { Misuse } from '../../usage.ts'
 import { median } from './statistics.ts'
@@ -37,15 +37,14 @@ export function markdownTable(columns: readonly string[], rows: readonly (readon
   return [columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.filter((_, i) => isUsed[i]).join(' | ')} |`).join('\n')
 }
 
-/** A panel for each task, with the median and quartiles of each side. */
+/** A panel for each task, with the seeds of each side. */
 export function plot(title: string, command: string, all: readonly Row[]): string {
   const drawn = all.filter(({ results }) => results.some(({ curve = [] }) => curve.length > 0))
   if (drawn.length === 0) throw new Misuse('These runs have no curves for --svg; leave it out')
-  const panels = [...Map.groupBy(drawn, ({ task }) => task)].map(([task, rows]) => ({
-    title: task,
-    curves: rows.map((row) => ({ name: row.side || title, points: curveOf({ results: curvesOf(row).map((curve) => ({ curve })) }) })),
-  }))
-  return drawPicture({ title, panels, threshold: null, command })
+  const sides = [...new Set(drawn.map(({ side }) => side))]
+  const sideOf = (row: Row) => ({ label: row.side || title, look: sides.indexOf(row.side), seeds: curvesOf(row) })
+  const panels = [...Map.groupBy(drawn, ({ task }) => task)].flatMap(([task, rows]) => panelOf(task, rows.map(sideOf)))
+  return drawPicture({ title, rankings: [], panels, labels: { x: 'environment steps of each peer', y: 'mean return' }, command })
 }
 
 /** Steps and return alone, for each seed. */

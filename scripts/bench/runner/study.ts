@@ -1,5 +1,5 @@
 /** A study is data: each of its tasks is run by each of its sides with each seed, and the sides are compared by one figure. */
-import type { Picture } from '../../../src/sim/compare/picture.ts'
+import type { Comparison } from '../../../src/observe/comparison/model.ts'
 
 /** Flags of `grapevine` by name, without dashes; `set.KEY` stands for `--set KEY=VALUE`. */
 export type Flags = Readonly<Record<string, string>>
@@ -65,5 +65,5 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */
   derive?(rows: readonly Row[]): readonly Row[]
   /** What all tasks show together: printed last, and its `picture` or `svg` plotted in place of their curves. */
-  overall?(rows: readonly Row[]): { readonly text: string; readonly picture?: Omit<Picture, 'command'>; readonly svg?: string }
+  overall?(rows: readonly Row[]): { readonly text: string; readonly picture?: Comparison; readonly svg?: string }
 }

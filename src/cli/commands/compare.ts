@@ -47,7 +47,7 @@ const FLAGS: readonly [string, string][] = [
   ['--update-time <t>', 'virtual time of one update (1ms; PPO in free mode: 2,000 steps a second)'],
   ['--results <file>', 'file that stores results for reuse (compare.jsonl)'],
   ['--csv <file>', 'write every evaluation as a table'],
-  ['--svg <file>', 'draw the learning curves'],
+  ['--svg <file>', 'draw the ranking and the learning curves'],
   ['--jobs <n>', 'parallel runs on this machine; 0: none (one per core)'],
   ['--cores <n>', 'cores of each ordinary run (1)'],
   ['--json', 'results as JSON lines on stdout'],

@@ -137,6 +137,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
     const engine = await engineFor(policy.facts, network)
+    if (gif !== undefined) await requireOwnGif(gif)
     const evaluation = await withProgress(io.err, (progress) =>
       hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress }))),
     )
@@ -198,6 +199,13 @@ function ranking(parts: readonly Importance[]): string {
     ({ part, mean, lost }) => `  ${terminalSafe(part).padEnd(width)}  ${shownMean(lost)} (${shownMean(mean)} is left)`,
   )
   return `Return lost when a part of the observation is shuffled:\n${lines.join('\n')}\n`
+}
+
+/** Throws `usage` if `file` exists, and is no GIF of the size that `writeGif` makes. */
+async function requireOwnGif(file: string): Promise<void> {
+  const start = `GIF89a${new TextDecoder().decode(Uint16Array.of(GIF_PIXELS, GIF_PIXELS))}`
+  const kind = { what: 'animation by Grapevine', mark: new RegExp(`^${RegExp.escape(start)}`) }
+  await new (await import('../output-flag.ts')).OutputFlag(kind, '--gif', file).requireOurs()
 }
 
 async function writeGif(policy: PolicyFile, engine: Engine, how: PolicyPlay, file: string): Promise<void> {

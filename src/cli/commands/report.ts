@@ -2,7 +2,7 @@
 
 import { plural, terminalSafe } from '../../observe/format.ts'
 import type { RunReport } from '../../observe/reports/run-report.ts'
-import type { LabelledReport, Setting } from '../../observe/reports/seeds.ts'
+import type { ComparedRuns } from '../../observe/reports/seeds.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import type { Output } from '../../session/io.ts'
 import { warningsTo } from '../../session/results/hints.ts'
@@ -43,13 +43,14 @@ export const addReport: AddCommand = (program, { io, version }) => {
   addEnvironmentOptions(command)
     .option('--out <file>', `the page (${DEFAULT_OUT}, or none with --csv or --svg)`)
     .option('--csv <file>', 'write the learning curves of all peers as a table')
-    .option('--svg <file>', 'draw the learning curves, with bands over seeds')
+    .option('--svg <file>', 'draw the ranking and the learning curves')
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./a ./b --csv curves.csv --svg curves.svg'))
   command.action(async (paths: readonly string[], { json, csv, svg, ...flags }: Flags) => {
     const runs = await namedRuns('report', flags.run === undefined ? await withInnerFolders(paths) : paths, flags.run, io.err)
-    const { reportFiles } = await import('../pages/report-files.ts')
-    const files = await reportFiles({ out: flags.out ?? ((csv ?? svg) === undefined ? DEFAULT_OUT : undefined), csv, svg })
+    const [{ REPORT_FILES }, { outputFlags }] = await Promise.all([import('../pages/report-files.ts'), import('../output-flag.ts')])
+    const outputs = await outputFlags(REPORT_FILES, { out: flags.out ?? ((csv ?? svg) === undefined ? DEFAULT_OUT : undefined), csv, svg })
+    const files = Object.entries(outputs).map(([flag, output]) => ({ flag: flag as keyof typeof outputs, output, path: output.path }))
     const plays = runs.length === 1 && files.some(({ flag }) => flag === 'out')
     if (!plays && (flags.env ?? flags.set ?? flags.network) !== undefined)
       io.err.write('grapevine: Only the page of a single run plays its policy, so --env, --set and --network have no effect.\n')
@@ -59,19 +60,24 @@ export const addReport: AddCommand = (program, { io, version }) => {
     const missingHosts = missingHostsNote(hosts)
     const hostNotes = missingHosts.text === '' ? [] : [missingHosts.text.trimEnd()]
     if (plays) await (await import('../../daemon/results/run-policy.ts')).saveNow({ path: runs[0].path, warn: warningsTo(io.err) })
-    const [{ gatherReport }, { labelled }] = await Promise.all([
+    const [{ gatherReport }, { comparedRuns }] = await Promise.all([
       import('../pages/gather-report.ts'),
-      import('../../observe/reports/seeds.ts'),
+      import('../pages/compared-runs.ts'),
     ])
     const gathered = []
     for (const at of runs) gathered.push(await gatherReport(at, version))
-    const reports = labelled(gathered)
-    const missing = reports.flatMap(({ label, missing: all }) => all.map((one) => (reports.length === 1 ? one : `${label}: ${one}`)))
+    const compared = await comparedRuns(
+      gathered,
+      runs.map(({ path }) => path),
+    )
+    const { reports } = compared
+    const lacking = reports.flatMap(({ label, missing: all }) => all.map((one) => (reports.length === 1 ? one : `${label}: ${one}`)))
+    const missing = [...lacking, ...(plays ? [] : compared.notes)]
     const makers = {
       out: () =>
-        plays ? singleRunPage(reports[0]!, runs[0], flags, hostNotes, io.err) : comparisonOfRuns(reports, [...missing, ...hostNotes]),
-      csv: () => curvesTable(reports, missing),
-      svg: () => curvesDrawing(reports, missing),
+        plays ? singleRunPage(reports[0]!, runs[0], flags, hostNotes, io.err) : comparisonOfRuns(compared, [...missing, ...hostNotes]),
+      csv: () => curvesTable(compared, missing),
+      svg: () => curvesDrawing(compared, missing),
     }
     // Nothing is written until every file has been made.
     const made = []
@@ -104,7 +110,12 @@ async function singleRunPage(
     import('../pages/gather-playing.ts'),
     import('../../observe/reports/report-page.ts'),
   ])
-  const playing = await gatherPlaying({ path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
+  const playing = await gatherPlaying(
+    { path, run: report.replica.run },
+    report.summary,
+    await environmentChoice(env, set, err),
+    network ?? null,
+  )
   const text = reportPage({ ...report, missing: [...report.missing, ...hostNotes] }, playing, await pageParts())
   return {
     text,
@@ -114,38 +125,43 @@ async function singleRunPage(
   }
 }
 
-async function comparisonOfRuns(reports: readonly LabelledReport[], missing: readonly string[]): Promise<Made> {
+async function comparisonOfRuns(compared: ComparedRuns, missing: readonly string[]): Promise<Made> {
   const { comparisonPage } = await import('../../observe/reports/comparison-page.ts')
-  await drawableSettings(reports)
-  const text = comparisonPage(reports, missing, await pageParts())
-  const about = `${plural(reports.length, 'run')} (${reports.map(({ label }) => label).join(', ')})`
+  requireDrawable(compared)
+  const text = comparisonPage(compared, missing, await pageParts())
+  const about = `${plural(compared.reports.length, 'run')} (${drawnLabels(compared)})`
   return { text, about, facts: { bytes: Buffer.byteLength(text) } }
 }
 
-async function curvesTable(reports: readonly LabelledReport[], missing: readonly string[]): Promise<Made> {
-  const [{ curvesCsv }, { bySetting }] = await Promise.all([
-    import('../../observe/reports/curves-csv.ts'),
-    import('../../observe/reports/seeds.ts'),
-  ])
-  const lines = curvesCsv(bySetting(reports))
-  const rows = lines.length - 1
+async function curvesTable({ settings }: ComparedRuns, missing: readonly string[]): Promise<Made> {
+  const lines = (await import('../../observe/reports/curves-csv.ts')).curvesCsv(settings)
+  const [rows, runs] = [lines.length - 1, new Set(settings.flatMap((setting) => setting.runs)).size]
   if (rows === 0) throw noCurves('--csv', missing)
-  return { text: lines.join(''), about: `${plural(rows, 'row')} of ${plural(reports.length, 'run')}`, facts: { rows } }
+  return { text: lines.join(''), about: `${plural(rows, 'row')} of ${plural(runs, 'run')}`, facts: { rows } }
 }
 
-async function curvesDrawing(reports: readonly LabelledReport[], missing: readonly string[]): Promise<Made> {
-  const settings = await drawableSettings(reports)
-  const text = (await import('../pages/curves-picture.ts')).curvesPicture(settings)
-  if (text === null) throw noCurves('--svg', missing)
-  return { text, about: settings.map(({ label }) => label).join(', '), facts: {} }
+async function curvesDrawing(compared: ComparedRuns, missing: readonly string[]): Promise<Made> {
+  const [{ pictureOf }, { drawPicture }] = await Promise.all([
+    import('../pages/compared-runs.ts'),
+    import('../../observe/comparison/picture.ts'),
+  ])
+  requireDrawable(compared)
+  const picture = pictureOf(compared)
+  if (picture.panels.length + picture.rankings.length === 0) throw noCurves('--svg', missing)
+  return { text: drawPicture(picture), about: drawnLabels(compared), facts: {} }
 }
 
-/** Throws `usage` if the runs have more settings than a chart can tell apart. */
-async function drawableSettings(reports: readonly LabelledReport[]): Promise<Setting[]> {
-  const settings = (await import('../../observe/reports/seeds.ts')).bySetting(reports)
-  if (settings.length <= MAX_REPORTED_RUNS) return settings
+function drawnLabels({ settings }: ComparedRuns): string {
+  const labels = settings.flatMap(({ runs, label }) => (runs.length > 0 ? label : []))
+  return labels.join(labels.some((label) => label.includes(',')) ? '; ' : ', ')
+}
+
+/** Throws `usage` if the runs have more settings than a chart can tell apart. The grid of a comparison is drawn whole, as `compare` draws it. */
+function requireDrawable({ settings }: ComparedRuns): void {
+  const { length } = settings.filter(({ runs }) => runs.some(({ score }) => score === undefined))
+  if (length <= MAX_REPORTED_RUNS) return
   throw usageError(
-    `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${settings.length} were named; name fewer, or give only --csv. Seeds of one setting count as one.`,
+    `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${length} were named; name fewer, or give only --csv. Seeds of one setting count as one.`,
   )
 }
 

@@ -1,20 +1,21 @@
 /** The files that a comparison writes. */
 import { resolve } from 'node:path'
+import { PICTURE_MARK } from '../../observe/comparison/picture.ts'
 import type { Given } from '../../sim/compare/grid.ts'
-import { flag } from '../../util/advice.ts'
-import { OutputFlag } from '../output-flag.ts'
+import { type OutputFlag, outputFlags } from '../output-flag.ts'
 
 const DEFAULT_FILE = 'compare.jsonl'
 
-/** The results file, and the outputs that were asked for. Throws `usage` if an output cannot be written. */
+const KINDS = {
+  csv: { what: 'table of a comparison', mark: /^env,algo,.*(seed,source,reason,steps,return|peers,seed,steps,[\w ]+)\n/ },
+  svg: { what: 'picture by Grapevine', mark: PICTURE_MARK },
+}
+
+/** The results file, and the outputs that were asked for. Throws `usage` if an output may not or cannot be written. */
 export async function filesOf(
   given: Given,
 ): Promise<{ readonly file: string; readonly outputs: Partial<Record<'csv' | 'svg', OutputFlag>> }> {
-  const outputs = {
-    ...(given.csv !== undefined && { csv: new OutputFlag('the table', flag('csv'), String(given.csv)) }),
-    ...(given.svg !== undefined && { svg: new OutputFlag('the picture', flag('svg'), String(given.svg)) }),
-  }
-  for (const output of Object.values(outputs)) await output.check()
+  const outputs = await outputFlags(KINDS, given, { results: resultsFileOf(given) })
   return { file: resultsFileOf(given), outputs }
 }
 

@@ -13,14 +13,14 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { indexGroupOf } from '../../daemon/index-claim.ts'
 import type { Place } from '../../launch/slots/machines.ts'
+import { drawPicture } from '../../observe/comparison/picture.ts'
 import { compact, mean, plural, terminalSafe } from '../../observe/format.ts'
 import { acquireLock, type FolderLock } from '../../platform/node/lock.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import { DEFAULT_ENVIRONMENT } from '../../settings/new-run.ts'
 import type { Given } from '../../sim/compare/grid.ts'
 import { plannedSteps, type RunResult, runCellsOf, type Scored, type Trained } from '../../sim/compare/ordinary.ts'
-import { drawPicture } from '../../sim/compare/picture.ts'
-import { rankingsText, runPanels, runsCsv, runWarnings } from '../../sim/compare/ranking-views.ts'
+import { rankingsText, runsCsv, runWarnings, shownRuns } from '../../sim/compare/ranking-views.ts'
 import { freshPlayers, labelOf, rankingsOf, valuesAmong } from '../../sim/compare/rankings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
@@ -33,6 +33,7 @@ import { Results } from './results.ts'
 import { commandOf, numberingNote, withoutPrivate } from './sealed-cell.ts'
 import { Shipping } from './shipping.ts'
 import { type CellJob, runHere, runJobs, type Slots, slotsOf } from './slots.ts'
+import { comparisonKeeper } from './stored-comparison.ts'
 import type { JudgingOrder, RunOrder } from './trained.ts'
 import type { Voice } from './voice.ts'
 
@@ -65,6 +66,8 @@ export async function compareOrdinary(given: Given, voice: Voice): Promise<numbe
   const stored = new Map(results.usable(accept).map((result) => [identityOf(result.cell), result]))
   for (const run of runs) if (existsSync(run.policyFile)) run.result = stored.get(identityOf(run.stored))
   const guard = locked.use(new TaskGuard(known, shipping, voice))
+  const title = `${runs[0]!.cell.env}, until ${runs[0]!.cell.shared.until}`
+  const keep = await comparisonKeeper(folder, title, runs)
   const comparing: Comparing = {
     ...{ runs, slots: { hosts, folder, task: guard.task }, voice, guard },
     orderOf: ({ plain }, place) => ({
@@ -73,6 +76,8 @@ export async function compareOrdinary(given: Given, voice: Voice): Promise<numbe
     }),
     store(run, result, hasDiffered) {
       run.result = results.add(result, { hasDiffered, hasBroken: Boolean(result.score.hasBroken ?? result.fresh?.hasBroken) })
+      // The last write, which is awaited, reports a failure.
+      keep().catch(() => undefined)
     },
   }
   voice.say(results.summary(runs.length, runs.filter(({ result }) => result).length))
@@ -80,23 +85,25 @@ export async function compareOrdinary(given: Given, voice: Voice): Promise<numbe
   await scoreAgain(comparing)
   await train(untrained, comparing)
   const isJudged = await playFresh(comparing)
+  await keep()
   await locked.disposeAsync()
 
   const hidden = runs.flatMap((run) => run.hidden)
   const rankings = rankingsOf(runs)
   const unfinished = runs.filter(({ result, failure }) => result === undefined && failure === undefined).length
-  const title = `${runs[0]!.cell.env}, until ${runs[0]!.cell.shared.until}`
   const text = [terminalSafe(title), rankingsText(rankings), numberingNote(given, hidden) ?? []].flat().join('\n\n')
   for (const line of runWarnings(runs)) voice.warn(line)
   if (unfinished < runs.length) voice.say(`\n${text}`)
   if (unfinished > 0) voice.say(`${plural(unfinished, 'run')} to go; the same command resumes them.`)
   await outputs.csv?.write(runsCsv(runs))
   const source = runs.find(({ result }) => result)?.result?.curveOf
-  const labels = { x: 'environment steps', y: `mean ${source} return`, band: 'quartiles over seeds' }
-  const panels = runPanels(runs, rankings)
-  const isDrawn = panels.some(({ curves }) => curves.length > 0)
-  if (isDrawn) await outputs.svg?.write(drawPicture({ title, panels, threshold: null, labels, command: commandOf(given, hidden) }))
-  else if (outputs.svg) voice.warn(`${given.svg} was not written, because no finished run has a curve.`)
+  const labels = { x: 'environment steps', y: `mean ${source} return` }
+  const isDrawn = source !== undefined
+  if (isDrawn)
+    await outputs.svg?.write(
+      drawPicture({ title, ...shownRuns(runs), labels, hasTraining: source === 'training', command: commandOf(given, hidden) }),
+    )
+  else if (outputs.svg) voice.warn(`${given.svg} was not written, because no run has finished.`)
   voice.say(`The results are in ${listed([file, folder, given.csv, isDrawn && given.svg].filter(Boolean).map(String))}.`)
   voice.event({ event: 'comparison', rankings, unfinished, text })
   const isWhole = isJudged && runs.every(({ failure }) => failure === undefined) && (unfinished === 0 || voice.leaving.aborted)

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BROKEN_EPISODES } from '../../learn/evaluate/broken.ts'
 import { requireFits } from '../../learn/footprint.ts'
+import { drawPicture } from '../../observe/comparison/picture.ts'
 import { compact, mean, plural, terminalSafe } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
 import { defaultMemoryLimit } from '../../platform/node/memory-watchdog.ts'
@@ -30,11 +31,10 @@ import {
   nameOf,
   planCell,
 } from '../../sim/compare/cell.ts'
-import { panelsOf } from '../../sim/compare/curves.ts'
+import { shownSwarms } from '../../sim/compare/curves.ts'
 import { goalLines, goalOf } from '../../sim/compare/goal.ts'
 import { type Choice, combinations, type Given, gridOf, learningChoices } from '../../sim/compare/grid.ts'
 import { commonTitle, distinguishing, heldAt } from '../../sim/compare/groups.ts'
-import { drawPicture } from '../../sim/compare/picture.ts'
 import { comparisonCsv, comparisonTable, conclusions, warningLines } from '../../sim/compare/table.ts'
 import { requireSwarmFits } from '../../sim/memory.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
@@ -121,15 +121,7 @@ export async function compareSimulated(given: Given, voice: Voice): Promise<numb
   say(comparisonTable(results.map((result) => heldAt(result, goal.kind === 'none' ? Number.POSITIVE_INFINITY : held))))
   say(`\n${[conclusions(results), numberingNote(given, hidden) ?? []].flat().join('\n')}\n\n${command}`)
   await outputs.csv?.write(comparisonCsv(results))
-  await outputs.svg?.write(
-    drawPicture({
-      title,
-      panels: panelsOf(results),
-      threshold: Number.isFinite(held) ? held : solved,
-      measure: measureOf(results),
-      command,
-    }),
-  )
+  await outputs.svg?.write(drawPicture({ title, ...shownSwarms(results), threshold: Number.isFinite(held) ? held : solved, command }))
   say(`The results are in ${[file, given.csv, given.svg].filter(Boolean).join(' and ')}.`)
   return code
 }

@@ -1,67 +1,116 @@
 /**
- * The learning curves of runs as an SVG, over the steps of all peers: the training return, and beside it the evaluations. One run has a
- * line for each peer. Several runs have one for each setting, whose seeds are drawn as in a report's page. Pure functions only.
+ * Makes one comparison (observe/comparison) of the runs of a report, which its page, its picture and its table all show. The runs of
+ * `compare` keep the settings, labels, colours and ranking that it gave them. Any others are grouped by their settings.
  */
+import { basename, dirname, resolve } from 'node:path'
 import { rising } from '../../observe/charts/lines.js'
-import { peerLabel, plural, terminalSafe } from '../../observe/format.ts'
-import { acrossSeeds } from '../../observe/reports/bands.ts'
+import { type Comparison, panelOf, type ShownRanking } from '../../observe/comparison/model.ts'
+import { meanWithError } from '../../observe/figure.ts'
+import { peerLabel, plural } from '../../observe/format.ts'
 import { type CurveRow, curveRows } from '../../observe/reports/curve-rows.ts'
-import { REPORT_GENERATOR } from '../../observe/reports/report-page.ts'
-import type { Setting } from '../../observe/reports/seeds.ts'
-import type { Curve } from '../../sim/compare/curves.ts'
-import { drawPicture } from '../../sim/compare/picture.ts'
-
-/** The first line. A file that begins with it may be overwritten by a newer picture. */
-export const PICTURE_MARK = `<!-- ${REPORT_GENERATOR} -->\n`
+import { resultsOf } from '../../observe/reports/report-page.ts'
+import type { RunReport } from '../../observe/reports/run-report.ts'
+import { bySetting, type ComparedRuns, type LabelledReport, labelled, type Setting } from '../../observe/reports/seeds.ts'
+import { estimated } from '../../sim/compare/ranking.ts'
+import { shownRuns, withInterval } from '../../sim/compare/ranking-views.ts'
+import type { Entry } from '../../sim/compare/rankings.ts'
+import { type StoredComparison, storedComparisons } from '../compare/stored-comparison.ts'
 
 const PANELS = { training: 'Training, last 100 episodes', evaluation: 'Evaluations, greedy actions' } as const
 
-/** A seed is drawn beyond its band if it has this many times the band's steps. Seeds of one budget differ by less. */
-const LONGER = 1.2
-
-/** A line of the picture, with the rows of each of its seeds. */
-interface Series {
-  readonly name: string
-  readonly seeds: readonly (readonly CurveRow[])[]
+/** `paths` has the path that was named for each report. */
+export async function comparedRuns(gathered: readonly RunReport[], paths: readonly string[]): Promise<ComparedRuns> {
+  const folders = paths.map((path) => resolve(path))
+  const homes = gathered.length > 1 ? [...new Set(folders.map((folder) => dirname(folder)))] : []
+  const stored = await Promise.all(homes.map(async (home) => (await storedComparisons(home)).map((one) => ({ ...one, home }))))
+  const reports = labelled(gathered)
+  const inFolder = (home: string) => (entry: Entry) => folders.indexOf(resolve(home, basename(entry.dataDir)))
+  return arranged(
+    reports,
+    stored.flat().map(({ home, ...one }) => ({ ...one, indexOf: inFolder(home) })),
+  )
 }
 
-/** Returns null if no curve has two points. */
-export function curvesPicture(settings: readonly Setting[]): string | null {
-  const runs = settings.flatMap((setting) => setting.runs)
-  const all = runs.length === 1 ? ofPeers(settings[0]!) : settings.map(ofSetting)
-  const panels = Object.entries(PANELS)
-    .map(([kind, title]) => ({ title, curves: all.flatMap((series) => curvesOf(series, kind)) }))
-    .filter(({ curves }) => curves.length > 0)
-  if (panels.length === 0) return null
-  const titles = [...new Set(runs.map(({ title }) => title))]
-  const band = all.some(({ seeds }) => seeds.length > 1) ? 'lowest to highest seed, around their mean' : 'none, each line is one seed'
-  const labels = { x: 'environment steps of all peers', y: 'mean return', band }
-  const title = terminalSafe(titles.length === 1 ? titles[0]! : `${plural(runs.length, 'run')} compared`)
-  return PICTURE_MARK + drawPicture({ title, panels, threshold: null, labels, command: '' })
+/** `indexOf` finds a run of a comparison among the `given` ones, or returns -1. */
+export function arranged(
+  given: readonly LabelledReport[],
+  comparisons: readonly (StoredComparison & { indexOf(entry: Entry): number })[] = [],
+): ComparedRuns {
+  const reports = [...given]
+  const [settings, rankings, notes]: [Setting[], ShownRanking[], string[]] = [[], [], []]
+  const placed = new Set<number>()
+  for (const { title, entries: all, indexOf } of comparisons) {
+    if (!all.some((entry) => indexOf(entry) >= 0)) continue
+    // A finished run that was not named counts as missing, so a part of a comparison cannot win where the whole would not.
+    const entries = all.map((entry) => (indexOf(entry) < 0 ? { ...entry, result: undefined } : entry))
+    const shown = shownRuns(entries, settings.length)
+    const suffix = rankings.length === 0 ? '' : ` (${plural(rankings.length, 'comparison')} earlier)`
+    rankings.push(...shown.rankings.map((ranking) => ({ ...ranking, title: `${ranking.title} (${title})` })))
+    for (const { label, look, runs } of shown.sides) {
+      const present = runs.filter((entry) => indexOf(entry) >= 0)
+      for (const entry of present.filter((one) => !placed.has(indexOf(one)))) {
+        const [at, score] = [indexOf(entry), entry.result?.score]
+        const std = score?.standardError && score.standardError * Math.sqrt(score.episodes)
+        reports[at] = {
+          ...reports[at]!,
+          label: `${label}, seed ${entry.cell.seed}${suffix}`,
+          ...(score && { score: { ...score, std: std ?? null } }),
+        }
+        placed.add(at)
+        if (!score) notes.push(`${reports[at].label} has ${entry.failure ? 'failed' : 'not finished'}, so it is neither drawn nor counted.`)
+      }
+      settings.push({ label: label + suffix, look, runs: present.flatMap((entry) => (entry.result ? reports[indexOf(entry)]! : [])) })
+    }
+  }
+  const hasPoints = (report: RunReport) => curveRows(report).length > 0
+  // A file has no record, which its own note says.
+  for (const { label } of [...new Set([...settings.flatMap(({ runs }) => runs), ...reports.filter((_, at) => !placed.has(at))])].filter(
+    (one) => one.record && !hasPoints(one),
+  ))
+    notes.push(`${label} has no points, because none of its episodes was recorded, so it has no curve.`)
+  const others = reports.filter((report, at) => !placed.has(at) && (hasPoints(report) || resultsOf(report).policy !== null))
+  const own = bySetting(others).map((setting) => ({ ...setting, look: setting.look + settings.length }))
+  if (others.length > 1) rankings.push(...rankingsOf(own))
+  return { reports, settings: [...settings, ...own], rankings, notes }
 }
 
-function ofPeers({ runs: [run] }: Setting): Series[] {
-  const peers = curveRows(run!)
-  return peers.map(({ rows, ...peer }) => ({ name: peers.length === 1 ? terminalSafe(run!.label) : peerLabel(peer), seeds: [rows] }))
+/** A ranking for each environment in which some policy was evaluated. */
+function rankingsOf(settings: readonly Setting[]): ShownRanking[] {
+  const environmentOf = ({ runs }: Setting) => runs[0]!.title.replace(/ with (?!.* with ).*$/, '')
+  return [...Map.groupBy(settings, environmentOf)].flatMap(([environment, alike]) => {
+    const rows = alike.map(({ label, look, runs }) => {
+      const figures = runs.flatMap((run) => resultsOf(run).policy ?? []).filter(({ mean }) => mean !== null)
+      const seeds = figures.map(({ mean }) => mean!)
+      const score = estimated(seeds)
+      const figure = score === null ? 'not evaluated' : figures.length === 1 ? meanWithError(figures[0]!) : withInterval(score)
+      return { label, look, seeds, score, figure, count: `${seeds.length} of ${plural(runs.length, 'seed')}` }
+    })
+    rows.sort((a, b) => Number(a.score === null) - Number(b.score === null) || (b.score?.mean ?? 0) - (a.score?.mean ?? 0))
+    const verdict =
+      rows.length > 1 ? ['The highest mean comes first. To learn whether its lead is more than luck, use grapevine compare.'] : []
+    return rows[0]!.score === null ? [] : { title: `Return of the policy (${environment})`, verdict, rows }
+  })
 }
 
-/** Of a swarm, one peer is drawn. */
-function ofSetting({ label, runs }: Setting): Series {
-  return { name: terminalSafe(label), seeds: runs.map((run) => curveRows(run)[0]?.rows ?? []) }
-}
-
-/** The band covers the steps that all seeds have. A seed that ran much longer continues as a line of its own. */
-function curvesOf({ name, seeds }: Series, kind: string): Curve[] {
-  const curves = seeds
-    .map((rows) => rows.filter((row) => row.kind === kind).map(({ seconds, totalSteps, mean }) => [seconds, totalSteps, mean] as const))
-    .map((points) => rising(points, 'steps'))
-    .filter(({ length }) => length > 1)
-  const band = curves.length > 1 && curves.length === seeds.length ? acrossSeeds(curves) : []
-  const end = band.at(-1)?.x ?? -1
-  const alone = curves
-    .filter((curve) => curve.at(-1)![0] > LONGER * end)
-    .map((curve) => curve.filter(([x]) => x >= end).map(([x, mean]) => ({ x, mean, low: mean, high: mean })))
-  return [band, ...alone]
-    .filter(({ length }) => length > 1)
-    .map((points) => ({ name, points: points.map(({ x, mean, low, high }) => ({ steps: x, median: mean, low, high })) }))
+/** The values of the picture. One run has a line for each peer, and of several runs, one peer each is drawn. */
+export function pictureOf({ reports, settings, rankings, notes }: ComparedRuns): Comparison {
+  const peers = reports.length === 1 ? curveRows(reports[0]!) : []
+  const sides =
+    peers.length > 1
+      ? peers.map(({ rows, ...peer }, look) => ({ label: peerLabel(peer), look, seeds: [rows] }))
+      : settings.map(({ runs, ...side }) => ({ ...side, seeds: runs.map((run) => curveRows(run)[0]?.rows ?? []) }))
+  const pointsOf = (rows: readonly CurveRow[], kind: string) =>
+    rising(
+      rows.filter((row) => row.kind === kind).map(({ seconds, totalSteps, mean }) => [seconds, totalSteps, mean] as const),
+      'steps',
+    )
+  const panels = Object.entries(PANELS).flatMap(([kind, title]) =>
+    panelOf(
+      title,
+      sides.map((side) => ({ ...side, seeds: side.seeds.map((rows) => pointsOf(rows, kind)) })),
+    ),
+  )
+  const titles = [...new Set(reports.map(({ title }) => title))]
+  const title = titles.length === 1 ? titles[0]! : `${plural(reports.length, 'run')} compared`
+  return { title, rankings, panels, notes, hasTraining: true, labels: { x: 'environment steps of all peers', y: 'mean return' } }
 }

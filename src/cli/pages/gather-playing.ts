@@ -1,12 +1,13 @@
 /**
- * Makes the animations (films) of a report, which show the policy at the beginning, in the middle and at the end of its run. The policy is
- * loaded and played as by `eval --gif`, so a custom environment runs only if the user has named it. Nothing here rejects: an animation that
+ * Makes the animations (films) of a report, which show the policy at the beginning, in the middle and at the end of its run. The last one
+ * shows the policy that the summary describes, acting as it was judged. It is loaded as by `eval --gif`, so a custom environment runs only if the user has named it. Nothing here rejects: an animation that
  * cannot be made is replaced by a note that says why.
  */
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { refusalIn } from '../../daemon/results/refused.ts'
+import { alreadyChosen } from '../../daemon/results/run-policy.ts'
 import type { Engine } from '../../engines/engine.ts'
 import { Curves } from '../../observe/dashboard/history.ts'
 import { encodeGif } from '../../observe/reports/gif.ts'
@@ -16,7 +17,8 @@ import { interruptible } from '../../platform/node/interrupts.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { playPictures } from '../../policies/play.ts'
 import type { RunAt } from '../../ports/hosts.ts'
-import { engineFor } from '../../saved/evaluate-policy.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+import { engineFor, evaluatePolicy } from '../../saved/evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
 import { runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../saved/saved-policy.ts'
@@ -28,6 +30,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { systemClock } from '../../util/system-clock.ts'
 import {
   EVAL_SEED,
+  FILM_CANDIDATES,
   FILM_HEIGHT,
   FILM_MS,
   FILM_STEP_MS,
@@ -54,6 +57,7 @@ const FINAL_CODES = ['no_picture', 'program_learns', 'no_checkpoint', 'bad_check
  */
 export async function gatherPlaying(
   { path, run }: RunAt,
+  summary: RunSummary | undefined,
   choice: EnvironmentChoice,
   network: string | null,
 ): Promise<Playing & { readonly advice: string | null }> {
@@ -64,10 +68,18 @@ export async function gatherPlaying(
     const refused = own && refusalIn(path, own, 'playing')
     if (refused)
       return { films, notes: [`The policy is not shown playing, because ${refused}; grapevine eval --gif plays it.`], advice: null }
-    const last = await hinted(() => loadSavedPolicy(path, { ...choice, needsArguments: true }, run), path)
-    const { played, differences } = await hinted(() => playedHere(last, { ...choice, needsArguments: true }, last.checkpoint !== null))
+    const chosen = own && summary?.last && (await alreadyChosen(path, run))
+    const loading = { ...choice, needsArguments: true } as const
+    const best = chosen && !chosen.isLast ? chosen : null
+    const last = await hinted(
+      async () => (best ? fromCheckpoint(best.checkpoint, best.from, loading) : loadSavedPolicy(path, loading, run)),
+      path,
+    )
+    const { played, differences } = await hinted(() => playedHere(last, loading, last.checkpoint !== null))
     const engine = await engineFor(last.facts, network)
-    films.push(await hinted(() => interruptible(() => filmOf('End', played, engine))))
+    const deterministic = !(summary?.sampled ?? played.facts.needsSampling)
+    const play = { deterministic, episode: interruptible(() => ordinaryEpisode(played, engine, deterministic)) }
+    films.push(await hinted(() => interruptible(() => filmOf(best ? 'Best' : 'End', played, engine, play))))
     const notes = differences.length === 0 ? [] : [withTilde(`The environment differs from training: ${differences.join('; ')}.`)]
     for (const { stage, policy } of (await stat(path)).isDirectory() ? await earlierPolicies(path, last, choice) : []) {
       if (policy === null) notes.push(`No policy from the ${stage.toLowerCase()} of this run was kept.`)
@@ -76,11 +88,11 @@ export async function gatherPlaying(
         films.splice(
           -1,
           0,
-          interruptible(() => filmOf(stage, here, engine)),
+          interruptible(() => filmOf(stage, here, engine, play)),
         )
       }
     }
-    return { films, notes, advice: null }
+    return { films, notes, sampled: !deterministic, advice: null }
   } catch (error) {
     const what = films.length === 0 ? 'The policy is not shown playing.' : 'Not every stage is shown.'
     const note = withTilde(`${what} ${reasonOf(error)}`)
@@ -113,14 +125,34 @@ async function earlierPolicies(path: string, last: SavedPolicy, choice: Environm
   })
 }
 
-function filmOf(stage: Film['stage'], policy: SavedPolicy, engine: Engine): Film {
+/** Of the first FILM_CANDIDATES episodes, the one with the median return. It is the first if they take too long, or cannot be played. */
+function ordinaryEpisode(policy: SavedPolicy, engine: Engine, deterministic: boolean): number {
+  // An animation of a game has the policy in the first seat, which it has in every second episode.
+  const every = policy.facts.environment.players ? 2 : 1
+  let deadlineMs: number | undefined
+  const progress = () => {
+    deadlineMs ??= systemClock.now() + MAX_FILM_PLAY_MS
+    if (systemClock.now() > deadlineMs) throw new Error('The episodes take too long.')
+  }
+  try {
+    const how = { episodes: every * FILM_CANDIDATES, deterministic, seed: EVAL_SEED, mostLength: MAX_FILM_STEPS, progress }
+    const { outcomes, inOrder } = evaluatePolicy(policy, engine, { ...how, broken: 'worst' })
+    const returns = outcomes.flatMap((outcome, episode) => (outcome && episode % every === 0 ? { episode, value: outcome.value } : []))
+    return inOrder ? 0 : returns.sort((a, b) => a.value - b.value)[Math.floor(returns.length / 2)]!.episode
+  } catch {
+    // The animation meets the same fault, and reports it.
+    return 0
+  }
+}
+
+function filmOf(stage: Film['stage'], policy: SavedPolicy, engine: Engine, play: { deterministic: boolean; episode: number }): Film {
   let deadlineMs: number | undefined
   const isLate = () => {
     // Start the clock at the first frame, because creating an environment may take longer than playing it.
     deadlineMs ??= systemClock.now() + MAX_FILM_PLAY_MS
     return systemClock.now() > deadlineMs
   }
-  const how = { deterministic: false, seed: EVAL_SEED, width: FILM_WIDTH, height: FILM_HEIGHT, maxFrames: MAX_FILM_STEPS + 1, isLate }
+  const how = { ...play, seed: EVAL_SEED, width: FILM_WIDTH, height: FILM_HEIGHT, maxFrames: MAX_FILM_STEPS + 1, isLate }
   const pictures = playPictures(policy, engine, how)
   const frames = new Curves<Uint8Array>(MAX_FILM_FRAMES)
   let final: Uint8Array | undefined

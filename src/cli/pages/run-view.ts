@@ -30,7 +30,9 @@ const LOOK_MS = 2_000
 export async function viewRun(folder: string, typed: string, io: Io, signal: AbortSignal): Promise<Observed> {
   let storage = readOnly(folderStorage(folder))
   const found = await recordedRun(storage)
-  if (!found?.record.lastStatus || found.record.run === null)
+  // A daemon that has just started has recorded no status yet.
+  const first = found?.record.lastStatus?.status ?? (found && (await liveStatusOf({ path: folder, run: found.run })))
+  if (!found || !first || found.record.run === null)
     throw new GrapevineError('no_run', 'local', `There is no record of a run in ${folder}; name the data folder of one that has trained.`)
   const { run, record: own } = found
   const at = { path: folder, run }
@@ -53,7 +55,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     return events
   }
   let statistics = record.curves.points.at(-1)?.statistics ?? {}
-  let [isLive, shownPeer, ownSeconds] = [false, peer, own.lastStatus!.seconds]
+  let [isLive, shownPeer, ownSeconds] = [false, peer, own.lastStatus?.seconds ?? 0]
   /** The newest point of the hosts' curves, unless the folder's own daemon supplies the curves (`isLive`). */
   let point: Point | undefined
   const askHosts = async (seconds = ownSeconds): Promise<void> => {
@@ -77,7 +79,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     if (asksHosts && !isLive) await askHosts(latest.lastStatus?.seconds)
     if (live !== null) return live
     return {
-      ...((await statusOfRun({ folder, storage, run, record: latest }, typed, hosts?.answers())) ?? own.lastStatus!.status),
+      ...((await statusOfRun({ folder, storage, run, record: latest }, typed, hosts?.answers())) ?? first),
       stopped: true,
     }
   }

@@ -29,6 +29,8 @@ import { OutputFlag } from '../output-flag.ts'
 import { pageParts } from '../pages/page-parts.ts'
 import type { watchSimulation } from './watched-simulation.ts'
 
+const SIMULATION_REPORT = { what: 'report of a simulation', mark: /content="Grapevine simulation"/ }
+
 export interface PrintOptions {
   readonly json: boolean
   readonly verbose: boolean
@@ -64,7 +66,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const startedAtMs = systemClock.now()
   const noticed = attackersNoticed(settings)
   const shown: SimulationHooks = json ? jsonLineHooks(io, options.verbose) : { onRound: progressShown(settings, io, startedAtMs) }
-  const reportFile = report === null ? null : new OutputFlag('the report', '--report', report)
+  const reportFile = report === null ? null : new OutputFlag(SIMULATION_REPORT, '--report', report)
   try {
     await reportFile?.check()
     const search = new SearchHistory()

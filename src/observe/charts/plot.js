@@ -19,6 +19,8 @@ import { clock, mark, mean, moment, percent, short, UNKNOWN } from './numbers.js
 
 /** Distances between two marks of the time axis, seconds. */
 const TIME_STEPS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400, 604_800]
+/** If a line ends before this share of the position that is shown, its value is followed by its own position. */
+const ENDED_BEFORE = 0.9
 /** A drag of fewer pixels is a click. */
 const LEAST_DRAG = 5
 
@@ -118,10 +120,14 @@ export class Plot {
     const { kind, isSetting } = this.#question
     const showX = this.#axis === 'time' ? moment : short
     const showY = isSetting ? String : kind === 'return' ? mean : kind === 'share' ? percent : short
+    const [xs] = this.#table
+    const now = at ?? xs.length - 1
     for (const [column, place] of this.#values) {
       const values = this.#table[column] ?? []
-      const value = values[lastKnown(values, at ?? values.length - 1)]
-      write(place, typeof value === 'number' ? (column === 0 ? showX : showY)(value) : UNKNOWN)
+      const last = lastKnown(values, now)
+      const [value, x = 0] = [values[last], xs[last]]
+      const hasEnded = !isSetting && x < ENDED_BEFORE * (xs[now] ?? 0) && last === lastKnown(values, xs.length - 1)
+      write(place, typeof value === 'number' ? `${(column === 0 ? showX : showY)(value)}${hasEnded ? ` at ${showX(x)}` : ''}` : UNKNOWN)
     }
   }
 

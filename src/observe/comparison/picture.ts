@@ -1,203 +1,241 @@
 /**
- * Draws learning curves as a self-contained SVG: medians with bands, labelled axes, a legend, and the command that produced them. It
- * follows the viewer's light or dark theme, and has its own background so that it is legible on any page.
+ * Draws a comparison as a self-contained SVG: its rankings, then its curves, and last the command that made it. The picture follows the
+ * viewer's light or dark theme, and has its own background so that it is legible on any page.
  */
 
-import { escaped } from '../../observe/reports/self-contained.ts'
-import type { Curve, Panel } from './curves.ts'
+import { lineStyle } from '../charts/lines.js'
+import { mean, terminalSafe } from '../format.ts'
+import { escaped } from '../reports/self-contained.ts'
+import { type Axis, axisOf, rankingMarks, STRIP_HEIGHT } from './marks.ts'
+import { BAND_KEY, type Comparison, type Panel, type Points, RANKING_KEY, type ShownRanking, type Side, TRAINING_KEY } from './model.ts'
 
-type Labels = Readonly<Record<'x' | 'y' | 'band', string>>
+/** Matches the beginning of every picture that this module, in any release, has drawn. */
+export const PICTURE_MARK = /^(<!-- Grapevine report -->\n)?<svg [^>]* font-family="system-ui, sans-serif" font-size="13">\n<title>/
 
-export interface Picture {
-  readonly title: string
-  readonly panels: readonly Panel[]
-  /** The return at which the runs are compared, drawn as a dashed line. Null for no line. */
-  readonly threshold: number | null
-  /** The quantity whose mean the curves show. The default is "return". */
-  readonly measure?: string
-  /** Labels for the axes and the bands. The defaults are steps, the mean of `measure`, and quartiles over seeds. */
-  readonly labels?: Labels
-  /** The command, which is printed below the curves. */
-  readonly command: string
-}
-
-/** The curve colours as [light theme, dark theme]. More than these could not be told apart. */
-const COLOURS = [
-  ['#5e5873', '#b0a9c6'],
-  ['#6b3fc4', '#b79bf5'],
-  ['#b4540a', '#f0a35a'],
-  ['#0f6ea8', '#6cbcf0'],
-  ['#1f7a43', '#6fcf8f'],
-  ['#b3266e', '#f08ac0'],
-  ['#7a6a00', '#d9c74a'],
-  ['#b3261e', '#ff8a80'],
+/** The ground, the text, muted text, the grid and the six curves, as in the pages' theme.css. */
+const THEMES = [
+  ['#ffffff', '#1f1b2e', '#5e5873', '#dedbe8', '#6b3fc4', '#f26189', '#16593d', '#a69211', '#528fcc', '#7f490d'],
+  ['#1d1a27', '#efedf6', '#b0a9c6', '#35304a', '#b79bf5', '#cc334d', '#61f2d6', '#a68811', '#5b93a6', '#ffd18c'],
 ] as const
 
+// All lengths are in pixels.
 const WIDTH = 880
 const EDGE = 24
-/** The margins within a panel, in pixels, which hold its title and axis labels. */
-const MARGIN = { left: 64, right: 12, top: 30, bottom: 48 }
+const INNER = WIDTH - 2 * EDGE
 const LINE = 18
-/** The number of characters of the command that fit into one line. */
-const COMMAND_COLUMNS = 112
-/** The approximate width of one character of the legend, in pixels. */
-const LETTER = 7.2
+/** The margins within a panel, which hold its title and axis labels. */
+const MARGIN = { left: 72, right: 20, top: 30, bottom: 48 }
+/** Where a ranking's marks begin and end. Its labels stand before them, and its figures after them. */
+const STRIP = { left: 300, right: 620 }
 
-export function drawPicture({ title, panels, threshold, measure = 'return', labels: given, command }: Picture): string {
-  const labels = given ?? { x: 'environment steps of each peer', y: `mean ${measure}`, band: 'quartiles over seeds' }
-  const names = [...new Set(panels.flatMap(({ curves }) => curves.map(({ name }) => name)))]
-  const columns = panels.length === 1 ? 1 : 2
-  const [width, height] = [(WIDTH - 2 * EDGE) / columns, columns === 1 ? 400 : 290]
-  const legend = legendOf(names, labels)
-  const top = 40 + legend.height
-  const rows = Math.ceil(panels.length / columns)
-  const commandLines = wrapped(command, COMMAND_COLUMNS)
-  const total = top + rows * height + 12 + commandLines.length * LINE + 12
-  const scale = scaleOf(panels, threshold, width, height)
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${total}" width="${WIDTH}" height="${total}" font-family="system-ui, sans-serif" font-size="13">`,
-    `<title>${escaped(title)}</title>`,
-    `<style>${styles()}</style>`,
-    '<rect class="ground" width="100%" height="100%"/>',
-    `<text class="text" x="${EDGE}" y="28" font-size="16" font-weight="600">${escaped(title)}</text>`,
-    ...legend.marks,
-    ...panels.map((panel, i) => {
-      const at = `translate(${EDGE + (i % columns) * width} ${top + Math.floor(i / columns) * height})`
-      return `<g transform="${at}">${drawPanel(panel, names, labels, scale, width, height)}</g>`
-    }),
-    ...commandLines.map(
-      (line, i) =>
-        `<text class="muted" x="${EDGE}" y="${top + rows * height + 20 + i * LINE}" font-family="ui-monospace, monospace" font-size="12" xml:space="preserve">${escaped(line)}</text>`,
+/** A part of the picture, drawn from its own top left corner. */
+interface Block {
+  readonly svg: string
+  readonly height: number
+}
+
+export function drawPicture({
+  title,
+  rankings,
+  panels,
+  labels,
+  hasTraining,
+  threshold = null,
+  notes = [],
+  command = '',
+}: Comparison): string {
+  const curves = panels.flatMap((panel) => panel.curves)
+  const hasSeeds = curves.some(({ band, tails }) => tails.length > 0 || band.some(({ low, high }) => low < high))
+  const all = stacked([
+    paragraph(title, 'title', INNER * (13 / 17)),
+    ...rankings.map(drawRanking),
+    ...(rankings.length > 0 ? [paragraph(RANKING_KEY, 'muted'), gap(LINE)] : []),
+    legend([...new Map(curves.map((curve) => [curve.label, curve])).values()]),
+    ...(hasSeeds ? [paragraph(labels.band ?? BAND_KEY, 'muted')] : []),
+    ...(hasTraining && rankings.length > 0 ? [paragraph(TRAINING_KEY, 'muted')] : []),
+    drawPanels(panels, labels, threshold),
+    ...notes.map((note) => paragraph(note, 'muted')),
+    // The lines break before flags, and end in a backslash, so that the command can be pasted into a shell.
+    ...wrapped(command, INNER - 30, / (?=-)/).map((line, i, { length }) =>
+      paragraph(`${line}${i < length - 1 ? ' \\' : ''}`, 'muted code', Infinity),
     ),
-    '</svg>',
-    '',
-  ].join('\n')
+  ])
+  const height = all.height + EDGE
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" font-family="system-ui, sans-serif" font-size="13">
+<title>${escaped(terminalSafe(title))}</title>
+<style>${styles()}</style>
+<rect class="ground" width="100%" height="100%"/>
+${at(EDGE, EDGE / 2, all.svg)}
+</svg>
+`
 }
 
-interface Scale {
-  readonly x: (steps: number) => string
-  readonly y: (value: number) => string
-  readonly xTicks: readonly number[]
-  readonly yTicks: readonly number[]
-  readonly threshold: number | null
+function drawRanking(ranking: ShownRanking): Block {
+  const marks = rankingMarks(ranking)
+  const strip = (svg: string) => `<svg x="${STRIP.left}" width="${STRIP.right - STRIP.left}" overflow="visible">${svg}</svg>`
+  const rows = ranking.rows.map((row): Block => {
+    const label = named(row, STRIP.left - EDGE)
+    const figures = `<text class="text" x="${INNER}" y="14" text-anchor="end">${escaped(row.figure)}</text><text class="muted" x="${INNER}" y="30" text-anchor="end">${escaped(row.count)}</text>`
+    const svg = `<g class="row">${label.svg}<g class="${classOf(row)}">${strip(marks.of(row))}</g>${figures}</g>`
+    return { svg, height: Math.max(2 * LINE, label.height) + 4 }
+  })
+  const verdict = ranking.verdict.map((sentence) => paragraph(sentence, 'text'))
+  return stacked([
+    gap(10),
+    paragraph(ranking.title, 'heading'),
+    ...verdict,
+    gap(10),
+    ...rows,
+    { svg: strip(marks.axis), height: STRIP_HEIGHT },
+  ])
 }
 
-/** One scale for all panels, so that they can be compared. */
-function scaleOf(panels: readonly Panel[], threshold: number | null, width: number, height: number): Scale {
-  const points = panels.flatMap(({ curves }) => curves.flatMap(({ points }) => points))
-  const values = [...points.flatMap(({ low, high }) => [low, high]), ...(threshold === null ? [] : [threshold])]
-  const yTicks = ticks(Math.min(...values), Math.max(...values))
-  const xTicks = ticks(0, Math.max(1, ...points.map(({ steps }) => steps)))
-  const [low, high, end] = [yTicks[0]!, yTicks.at(-1)!, xTicks.at(-1)!]
-  return {
-    x: (steps) => (MARGIN.left + (steps / end) * (width - MARGIN.left - MARGIN.right)).toFixed(1),
-    y: (value) => (height - MARGIN.bottom - ((value - low) / (high - low)) * (height - MARGIN.top - MARGIN.bottom)).toFixed(1),
-    ...{ xTicks, yTicks, threshold },
+/** Two columns if every label fits into one line of them. */
+function legend(sides: readonly Side[]): Block {
+  if (!sides.every((side) => named(side, INNER / 2).height === LINE)) return stacked(sides.map((side) => named(side, INNER)))
+  const svg = sides.map((side, i) => at((i % 2) * (INNER / 2), Math.floor(i / 2) * LINE, named(side, INNER).svg)).join('\n')
+  return { svg, height: Math.ceil(sides.length / 2) * LINE }
+}
+
+/** A side's label after a piece of its line. */
+function named(side: Side, width: number): Block {
+  const { svg, height } = paragraph(side.label, 'text', width - 30)
+  return { svg: `<line class="${classOf(side)}" x2="22" y1="10" y2="10"/>${at(30, 0, svg)}`, height }
+}
+
+/** All panels have the same axes, so that they can be compared. */
+function drawPanels(panels: readonly Panel[], labels: Comparison['labels'], threshold: number | null): Block {
+  const points = panels.flatMap(({ curves }) =>
+    curves.flatMap(
+      ({ band, tails }): Points => [
+        ...band.flatMap(
+          ({ x, low, high }): Points => [
+            [x, low],
+            [x, high],
+          ],
+        ),
+        ...tails.flat(),
+      ],
+    ),
+  )
+  const axes = {
+    x: axisOf([0, ...points.map(([x]) => x)]),
+    y: axisOf([...points.map(([, y]) => y), ...(threshold === null ? [] : [threshold])]),
   }
+  const columns = Math.min(2, panels.length)
+  const [width, height] = [INNER / columns, columns === 1 ? 400 : 290]
+  const drawn = panels.map((panel, i) =>
+    at((i % columns) * width, Math.floor(i / columns) * height, drawPanel(panel, labels, threshold, axes, width, height)),
+  )
+  return { svg: drawn.join('\n'), height: Math.ceil(panels.length / 2) * height }
 }
 
 function drawPanel(
   { title, curves }: Panel,
-  names: readonly string[],
-  labels: Labels,
-  scale: Scale,
+  labels: Comparison['labels'],
+  threshold: number | null,
+  axes: Readonly<Record<'x' | 'y', Axis>>,
   width: number,
   height: number,
 ): string {
-  const { x, y, xTicks, yTicks, threshold } = scale
   const [left, right, bottom] = [MARGIN.left, width - MARGIN.right, height - MARGIN.bottom]
-  const middle = (left + right) / 2
-  const solved =
-    threshold === null
+  const x = (value: number) => (left + axes.x.share(value) * (right - left)).toFixed(1)
+  const y = (value: number) => (bottom - axes.y.share(value) * (bottom - MARGIN.top)).toFixed(1)
+  const path = (points: Points) => points.map(([across, up]) => `${x(across)},${y(up)}`).join(' ')
+  // A line through one point is drawn as a dot.
+  const line = (classes: string, points: Points) =>
+    points.length === 1
+      ? `<polyline class="${classes} dot" points="${path([...points, ...points])}"/>`
+      : `<polyline class="${classes}" points="${path(points)}"/>`
+  const across = (name: string, value: number) => `<line class="${name}" x1="${left}" x2="${right}" y1="${y(value)}" y2="${y(value)}"/>`
+  const edge = (band: Panel['curves'][number]['band'], part: 'low' | 'high' | 'centre'): Points =>
+    band.map((point) => [point.x, point[part]])
+  return [
+    `<text class="heading" x="${left}" y="18">${escaped(wrapped(title, right - left)[0] ?? '')}</text>`,
+    ...axes.y.ticks.map(
+      ({ value, text }) =>
+        `${across('grid', value)}<text class="muted" x="${left - 8}" y="${y(value)}" dy="4" text-anchor="end">${text}</text>`,
+    ),
+    ...axes.x.ticks.map(({ value, text }) => `<text class="muted" x="${x(value)}" y="${bottom + 18}" text-anchor="middle">${text}</text>`),
+    `<text class="text" x="${(left + right) / 2}" y="${bottom + 36}" text-anchor="middle">${labels.x}</text>`,
+    `<text class="text" transform="translate(10 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">${labels.y}</text>`,
+    ...curves.map(
+      (curve) =>
+        `<polygon class="${classOf(curve)}" points="${path([...edge(curve.band, 'high'), ...edge(curve.band, 'low').toReversed()])}"/>`,
+    ),
+    ...curves.flatMap((curve) => [
+      line(classOf(curve), edge(curve.band, 'centre')),
+      ...curve.tails.map((tail) => line(`${classOf(curve)} tail`, tail)),
+    ]),
+    ...(threshold === null
       ? []
       : [
-          `<line class="solved" x1="${left}" x2="${right}" y1="${y(threshold)}" y2="${y(threshold)}"/>`,
-          `<text class="muted halo" x="${right}" y="${Number(y(threshold)) + 15}" text-anchor="end" font-size="12">threshold ${Number(threshold.toPrecision(4))}</text>`,
-        ]
-  return [
-    `<text class="text" x="${left}" y="18" font-weight="600">${escaped(title)}</text>`,
-    ...yTicks.map(
-      (value) =>
-        `<line class="grid" x1="${left}" x2="${right}" y1="${y(value)}" y2="${y(value)}"/><text class="muted" x="${left - 8}" y="${Number(y(value)) + 4}" text-anchor="end">${short(value)}</text>`,
-    ),
-    ...xTicks.map(
-      (steps) => `<text class="muted" x="${x(steps)}" y="${bottom + 18}" text-anchor="middle">${steps.toLocaleString('en-US')}</text>`,
-    ),
-    `<text class="text" x="${middle}" y="${bottom + 36}" text-anchor="middle">${labels.x}</text>`,
-    `<text class="text" transform="translate(14 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">${labels.y}</text>`,
-    ...curves.map((curve) => band(curve, names.indexOf(curve.name), scale)),
-    ...curves.map(({ name, points }) => {
-      const line = points.map(({ steps, median }) => `${x(steps)},${y(median)}`).join(' ')
-      return `<polyline class="${colour(names.indexOf(name))}" points="${line}"/>`
-    }),
-    ...solved,
+          `${across('solved', threshold)}<text class="muted halo" x="${right}" y="${y(threshold)}" dy="15" text-anchor="end">threshold ${mean(threshold)}</text>`,
+        ]),
   ].join('\n')
 }
 
-function band({ points }: Curve, index: number, { x, y }: Scale): string {
-  const there = points.map(({ steps, high }) => `${x(steps)},${y(high)}`)
-  const back = points.toReversed().map(({ steps, low }) => `${x(steps)},${y(low)}`)
-  return `<polygon class="${colour(index)}" points="${[...there, ...back].join(' ')}"/>`
-}
-
-/** The CSS classes of a curve. Once the colours run out, they are reused with dashed lines. */
-function colour(index: number): string {
-  return `c${index % COLOURS.length}${index >= COLOURS.length ? ' more' : ''}`
-}
-
-function legendOf(names: readonly string[], labels: Labels): { readonly marks: readonly string[]; readonly height: number } {
-  let [left, line] = [EDGE, 0]
-  const marks = [...names, null].map((name, index) => {
-    const text = name ?? `band: ${labels.band}`
-    const width = 28 + text.length * LETTER + 18
-    if (left + width > WIDTH - EDGE && left > EDGE) [left, line] = [EDGE, line + 1]
-    const [x, y] = [left, 52 + line * LINE]
-    left += width
-    const mark = name === null ? '' : `<line class="${colour(index)}" x1="${x}" x2="${x + 22}" y1="${y - 4}" y2="${y - 4}"/>`
-    return `${mark}<text class="${name === null ? 'muted' : 'text'}" x="${name === null ? x : x + 28}" y="${y}">${escaped(text)}</text>`
-  })
-  return { marks, height: (line + 1) * LINE + 4 }
+function classOf({ look }: Side): string {
+  const { stroke, dash } = lineStyle(look)
+  return `c${stroke.at(-1)}${dash === 'solid' ? '' : ` ${dash}`}`
 }
 
 function styles(): string {
-  const rules = (dark: 0 | 1) => {
-    const [ground, text, muted, grid] =
-      dark === 0 ? ['#ffffff', '#1f1b2e', '#5e5873', '#dedbe8'] : ['#1d1a27', '#efedf6', '#b0a9c6', '#35304a']
-    return [
-      `.ground{fill:${ground}}.halo{stroke:${ground}}.text{fill:${text}}.muted{fill:${muted}}.grid{stroke:${grid}}.solved{stroke:${muted}}`,
-      ...COLOURS.map((pair, i) => `line.c${i},polyline.c${i}{stroke:${pair[dark]}}polygon.c${i}{fill:${pair[dark]}}`),
-    ].join('')
+  const [light, dark] = THEMES.map(
+    ([ground, text, muted, grid, ...curves]) =>
+      `.ground{fill:${ground}}.halo{stroke:${ground}}.text,.heading,.title{fill:${text}}.muted{fill:${muted}}.grid{stroke:${grid}}.solved{stroke:${muted}}${curves.map((colour, i) => `.c${i}{color:${colour}}`).join('')}`,
+  )
+  return `polyline,line[class^=c]{fill:none;stroke:currentColor;stroke-width:2.4;stroke-linejoin:round}polygon{fill:currentColor;fill-opacity:.16}polyline.tail{stroke-width:.8}polyline.dot{stroke-width:7;stroke-linecap:round}line.dashed,polyline.dashed{stroke-dasharray:7 4}line.dotted,polyline.dotted{stroke-dasharray:2 3}.solved{stroke-dasharray:2 4}.halo{paint-order:stroke;stroke-width:4px}.heading,.title{font-weight:600}.title{font-size:16px}.code{font:12px ui-monospace,monospace}${light}@media (prefers-color-scheme:dark){${dark}}`
+}
+
+function at(x: number, y: number, svg: string): string {
+  return `<g transform="translate(${x} ${y})">${svg}</g>`
+}
+
+function gap(height: number): Block {
+  return { svg: '', height }
+}
+
+function stacked(blocks: readonly Block[]): Block {
+  return blocks.reduce(
+    (above, { svg, height }) => ({ svg: `${above.svg}${svg && `\n${at(0, above.height, svg)}`}`, height: above.height + height }),
+    gap(0),
+  )
+}
+
+function paragraph(text: string, classes: string, width = INNER): Block {
+  const lines = wrapped(text, width)
+  const spans =
+    lines.length === 1 ? escaped(lines[0]!) : lines.map((line, i) => `<tspan x="0" y="${14 + i * LINE}">${escaped(line)} </tspan>`).join('')
+  return { svg: `<text class="${classes}" y="14">${spans}</text>`, height: lines.length * LINE }
+}
+
+/** Breaks `text` into lines of at most `width`, at the spaces that `between` matches. By default, a word that is too long is broken too. */
+function wrapped(text: string, width: number, between?: RegExp): string[] {
+  const words = terminalSafe(text).split(between ?? ' ')
+  const letters = (word: string) => [...new Intl.Segmenter().segment(` ${word}`)].map(({ segment }) => segment)
+  const lines = ['']
+  for (const piece of words.flatMap((word) => (between === undefined && widthOf(word) > width ? letters(word) : ` ${word}`))) {
+    if (widthOf((lines.at(-1) + piece).trim()) > width) lines.push('')
+    lines[lines.length - 1] += piece
   }
-  const shapes =
-    'polyline{fill:none;stroke-width:2.2;stroke-linejoin:round}line[class^=c]{stroke-width:3}polygon{fill-opacity:.16}.more{stroke-dasharray:6 4}.halo{paint-order:stroke;stroke-width:4px}.solved{stroke-dasharray:2 4}'
-  return `${shapes}${rules(0)}@media (prefers-color-scheme:dark){${rules(1)}}`
+  return lines.map((line) => line.trim()).filter(Boolean)
 }
 
-/** Axis ticks at round numbers that cover `low` to `high` in about five intervals. */
-function ticks(low: number, high: number): readonly number[] {
-  const span = high > low ? high - low : Math.max(1, Math.abs(high))
-  const rough = span / 5
-  const size = 10 ** Math.floor(Math.log10(rough))
-  const step = size * ([1, 2, 2.5, 5, 10].find((times) => times * size >= rough) ?? 10)
-  const first = Math.floor(low / step)
-  const last = Math.max(first + 1, Math.ceil(high / step))
-  return Array.from({ length: last - first + 1 }, (_, i) => Number(((first + i) * step).toPrecision(12)))
-}
-
-function short(value: number): string {
-  const size = Math.abs(value)
-  if (size >= 1e6) return `${Number((value / 1e6).toPrecision(3))}M`
-  if (size >= 1e4) return `${Number((value / 1e3).toPrecision(3))}k`
-  return String(Number(value.toPrecision(3)))
-}
-
-/** Wraps a command before its flags, with trailing backslashes so that it can still be pasted into a shell. */
-function wrapped(text: string, columns: number): readonly string[] {
-  const lines: string[] = []
-  for (const word of text.split(/ (?=-)/)) {
-    const last = lines.at(-1)
-    if (last === undefined || last.length + word.length + 3 > columns) lines.push(lines.length === 0 ? word : `  ${word}`)
-    else lines[lines.length - 1] = `${last} ${word}`
-  }
-  return lines.map((line, i) => (i < lines.length - 1 ? `${line} \\` : line))
+/** An upper bound on the width of `text`, because the viewer chooses the font. Small letters are narrow, and any other character may be a square. */
+function widthOf(text: string): number {
+  return [...text].reduce(
+    (sum, letter) =>
+      sum +
+      (/[ ,.:()fijlrt-]/.test(letter)
+        ? 5.5
+        : /[mw]/.test(letter)
+          ? 13
+          : /[a-ln-vx-z\d]/.test(letter)
+            ? 8.3
+            : /\p{Ll}/u.test(letter)
+              ? 11
+              : 14),
+    0,
+  )
 }

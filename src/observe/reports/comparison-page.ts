@@ -1,33 +1,48 @@
 /**
- * An HTML page that compares several runs: their curves in shared charts, their results, and the settings in which they differ. Pure
+ * An HTML page that compares several runs: their ranking, their curves in shared charts, their results, and the settings in which they differ. Pure
  * functions only.
  */
 
 import type { LinePoint } from '../charts/chart.ts'
 import { lineStyle } from '../charts/lines.js'
 import { LARGE, STEPS_PER_SECOND } from '../charts/titles.js'
+import { rankingMarks, STRIP_HEIGHT } from '../comparison/marks.ts'
+import { BAND_KEY, RANKING_KEY, type ShownRanking, TRAINING_KEY } from '../comparison/model.ts'
 import { meanWithError } from '../figure.ts'
 import { compact, count, date, duration, mean, percent, plural } from '../format.ts'
 import { overSwarmSteps, withBands } from './bands.ts'
-import { chartOf, linesOf, type ReportData, returnPoints, speedCharts, statisticGroups, successChart } from './charts.ts'
+import {
+  chartOf,
+  evaluationsOf,
+  linesOf,
+  pointsOf,
+  type ReportData,
+  returnPoints,
+  speedCharts,
+  statisticGroups,
+  successChart,
+} from './charts.ts'
 import { differingSettings } from './differences.ts'
 import { missingNotes, REPORT_GENERATOR, resultsOf } from './report-page.ts'
 import { card } from './report-tables.ts'
 import type { RunRecord } from './run-record.ts'
 import type { RunReport } from './run-report.ts'
-import { bySetting, type LabelledReport, type Setting } from './seeds.ts'
+import type { ComparedRuns, Setting } from './seeds.ts'
 import { escaped, type PageParts, selfContainedPage } from './self-contained.ts'
-import { type Cell, number } from './table-markup.ts'
+import { type Cell, lineMarkup, number } from './table-markup.ts'
 
 /** Renders the page. `missing` has one sentence for each thing that the page lacks. */
-export function comparisonPage(reports: readonly LabelledReport[], missing: readonly string[], parts: PageParts): string {
+export function comparisonPage({ settings, rankings, ...all }: ComparedRuns, missing: readonly string[], parts: PageParts): string {
+  const reports = [...new Set([...settings.flatMap(({ runs }) => runs), ...all.reports])]
   const { version, unixSeconds } = reports[0]!
   const title = `${plural(reports.length, 'run')} compared`
-  const settings = bySetting(reports)
-  const lines = reports.map((report) => settings.findIndex(({ runs }) => runs.includes(report)))
-  const names = reports.map(({ label }, i) => ({ text: label, line: lines[i]! }))
+  const names = reports.map((report): Cell => {
+    const line = settings.find(({ runs }) => runs.includes(report))?.look
+    return line === undefined ? report.label : { text: report.label, line }
+  })
   const body = `<header><h1>${title}</h1><p>${escaped([...new Set(reports.map((report) => report.title))].join(' · '))}</p></header>
 <main>
+${rankings.map(rankingCard).join('\n')}
 ${missingNotes(missing)}
 <div id="results"></div>
 ${resultTable(reports, names)}
@@ -35,21 +50,37 @@ ${differenceTable(reports, names)}
 <div id="details"></div>
 </main>
 <footer>Made on ${date(unixSeconds)} by Grapevine ${escaped(version)}.</footer>`
-  return selfContainedPage({ title: `Report: ${title}`, generator: REPORT_GENERATOR, body, data: comparisonData(settings) }, parts)
+  return selfContainedPage(
+    { title: `Report: ${title}`, generator: REPORT_GENERATOR, body, data: comparisonData(settings, rankings.length > 0) },
+    parts,
+  )
 }
 
-function comparisonData(settings: readonly Setting[]): ReportData | null {
-  const drawn = settings.flatMap(({ runs, label }, i) =>
-    runs.flatMap(({ record }) => (record === null ? [] : [{ record, label, place: overSwarmSteps(record), ...lineStyle(i) }])),
+function rankingCard(ranking: ShownRanking): string {
+  const marks = rankingMarks(ranking)
+  const strip = (svg: string) => `<svg width="100%" height="${STRIP_HEIGHT}" aria-hidden="true">${svg}</svg>`
+  const rows = ranking.rows.map(
+    (row) =>
+      `<li><span>${lineMarkup(row.look)}${escaped(row.label)}</span><div style="color:var(${lineStyle(row.look).stroke})">${strip(marks.of(row))}</div><span><b>${escaped(row.figure)}</b><small>${escaped(row.count)}</small></span></li>`,
+  )
+  const verdict = ranking.verdict.map((sentence) => `<p class="verdict">${escaped(sentence)}</p>`).join('')
+  return `<section class="ranking"><h2>${escaped(ranking.title)}</h2>${verdict}<ol>${rows.join('')}</ol><div class="axis"><div>${strip(marks.axis)}</div></div><p>${RANKING_KEY}</p></section>`
+}
+
+function comparisonData(settings: readonly Setting[], isRanked: boolean): ReportData | null {
+  const drawn = settings.flatMap(({ runs, label, look }) =>
+    runs.flatMap(({ record }) => (record === null ? [] : [{ record, label, place: overSwarmSteps(record), ...lineStyle(look) }])),
   )
   if (drawn.length === 0) return null
-  const ofSeeds = ' Seeds are drawn as their mean, in a band from the lowest to the highest; thin lines are seeds that ran longer.'
-  const about = `Last 100 training episodes of each run; in a swarm, of one peer.${settings.some(({ runs }) => runs.length > 1) ? ofSeeds : ''}`
+  const ofSeeds = settings.some(({ runs }) => runs.length > 1) ? ` ${BAND_KEY}` : ''
+  const about = `Last 100 training episodes of each run; in a swarm, of one peer.${ofSeeds}${isRanked ? ` ${TRAINING_KEY}` : ''}`
+  const evaluations = linesOf(drawn, (record) => pointsOf(evaluationsOf(record), ({ deterministic }) => deterministic))
   return {
     axis: 'steps',
     ...(drawn.some(({ record }) => record.peers.all.length > 0) && { stepsLabel: 'steps of all peers' }),
     results: [
       ...chartOf({ ...LARGE.returns, about, lines: linesOf(drawn, runReturns) }),
+      ...chartOf({ ...LARGE.evaluation, about: 'Whole episodes with greedy actions.', lines: evaluations }),
       ...successChart(drawn, 'Share of the last 100 training episodes that ended with is_success.'),
     ].map(withBands),
     groups: [
@@ -95,7 +126,12 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
     ...figures('Time', ({ record }) => record?.seconds ?? null, duration),
     ...figures('Other peers', ({ record }) => record?.lastStatus?.peersKnown || null, count),
     ...figures('Warnings', warnings, count),
-    ['State', ...all.map(({ running, summary }) => (running ? 'running' : summary?.reason === 'failed' ? 'failed' : 'stopped'))],
+    [
+      'State',
+      ...all.map(({ running, summary }) =>
+        running ? 'running' : !summary?.reason ? 'stopped' : ['failed', 'stopped'].includes(summary.reason) ? summary.reason : 'finished',
+      ),
+    ],
     ['Id', ...all.map(({ replica }) => replica.run.slice(0, 12))],
     ['Path', ...all.map(({ path }) => path)],
   ]

@@ -17,7 +17,7 @@ export function curvesCsv(settings: readonly Setting[]): string[] {
 }
 
 function linesOfRun(report: LabelledReport, setting: string): string[] {
-  const { label, replica, summary } = report
+  const { label, replica, summary, score } = report
   const line = (...cells: readonly (string | number | null | undefined)[]): string =>
     csvLine([label, replica.run, setting, seedOf(report), ...cells].map((cell) => cell ?? ''))
   const points = curveRows(report).flatMap(({ rows, ...peer }) =>
@@ -25,7 +25,8 @@ function linesOfRun(report: LabelledReport, setting: string): string[] {
       line(peerLabel(peer), kind, seconds, steps, totalSteps, mean, error, episodes, successRate),
     ),
   )
-  if (summary?.source !== 'evaluation' || summary.mean === null) return points
-  const { seconds, steps, mean, episodes, successRate } = summary
-  return [...points, line(null, 'policy', seconds, null, steps, mean, standardError(summary), episodes, successRate)]
+  const policy = score ?? (summary?.source === 'evaluation' ? summary : null)
+  if (policy === null || policy.mean === null) return points
+  const { seconds, steps } = summary ?? { seconds: null, steps: replica.steps }
+  return [...points, line(null, 'policy', seconds, null, steps, policy.mean, standardError(policy), policy.episodes, policy.successRate)]
 }

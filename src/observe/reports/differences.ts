@@ -10,7 +10,7 @@ import type { RunReport } from './run-report.ts'
 
 /** Matches the fields that are not compared: those that differ between any two runs, and those that only say where a peer ran. */
 const NO_SETTING =
-  /^(name|nonce|initialDigest|protocol|needs|dataDir|peerName|listen|announce|http|modules|environmentOptions|environment\.origin)(\.|$)/
+  /^(name|nonce|initialDigest|protocol|needs|dataDir|peerName|listen|announce|http|httpGiven|modules|environmentOptions|environment\.origin)(\.|$)/
 
 const RENAMED: readonly (readonly [RegExp, string])[] = [
   [/^environment\.id$/, 'environment'],

@@ -68,9 +68,12 @@ function summaryCard({ summary }: RunReport): string {
 }
 
 /** The card with the animations. If there are none, it returns only the notes that say why. */
-function playingCard({ films, notes }: Playing): string {
+function playingCard({ films, notes, sampled }: Playing): string {
   if (films.length === 0) return notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('')
-  const about = ['One episode at each stage, from the same seed, with actions chosen as grapevine eval chooses them.', ...notes].join(' ')
+  const about = [
+    `Each stage plays the same episode with ${sampled ? 'sampled' : 'greedy'} actions. It is an ordinary one for the last policy shown.`,
+    ...notes,
+  ].join(' ')
   return `<section><h2>The policy playing</h2><p>${escaped(about)}</p><div class="films">${films.map(figure).join('')}</div></section>`
 }
 
@@ -98,7 +101,7 @@ function ended({ outcomes }: RunRecord): string {
 }
 
 /** The headline figures of a run. Each is null if the run does not have it. */
-export function resultsOf({ record, replica, summary, checkpoints }: RunReport) {
+export function resultsOf({ record, replica, summary, checkpoints, score }: RunReport) {
   const solved = record?.outcomes.findLast(({ event }) => event.event === 'solved')?.event
   const status = record?.lastStatus?.status
   const last = record?.returns.points.at(-1)
@@ -107,7 +110,7 @@ export function resultsOf({ record, replica, summary, checkpoints }: RunReport) 
   return {
     returnMean: latest?.returnMean ?? replica.returnMean,
     successRate: record === null ? null : lastStatistic(record, SUCCESS_RATE),
-    policy: policyFigure(summary, checkpoints.find(({ best }) => best)?.facts?.evaluation),
+    policy: score ?? policyFigure(summary, checkpoints.find(({ best }) => best)?.facts?.evaluation),
     solvedSteps: solved?.event === 'solved' ? solved.steps : null,
     steps: Math.max(replica.steps, latest?.steps ?? 0),
   }
@@ -135,16 +138,8 @@ function tiles(report: RunReport): [string, string][] {
     ...(replica.updates === null ? [] : [['Updates', compact(Math.max(replica.updates, status?.updates ?? 0))] satisfies [string, string]]),
     ...(seconds === undefined ? [] : [['Time', duration(seconds)] satisfies [string, string]]),
     ...(secondsLeft === null ? [] : [['Time left', duration(secondsLeft)] satisfies [string, string]]),
-    ...(record === null ? [] : ofRecord(record)),
+    ...(seconds ? [['Steps / s', compact((total ?? steps) / seconds)] satisfies [string, string]] : []),
+    ...(record !== null && record.lives.length > 1 ? [['Starts', count(record.lives.length)] satisfies [string, string]] : []),
     ...(known > 0 ? [['Other peers', count(known)] satisfies [string, string]] : []),
-  ]
-}
-
-function ofRecord({ lives, curves }: RunRecord): [string, string][] {
-  const rates = curves.points.flatMap(({ stepsPerSecond }) => stepsPerSecond ?? []).sort((a, b) => a - b)
-  const median = rates[Math.floor(rates.length / 2)]
-  return [
-    ...(median === undefined ? [] : [['Steps / s, median', compact(median)] satisfies [string, string]]),
-    ...(lives.length > 1 ? [['Starts', count(lives.length)] satisfies [string, string]] : []),
   ]
 }

@@ -1,6 +1,7 @@
 /** The contents of a run's report as plain values, gathered from whichever sources exist. */
 import type { RunDescription } from '../../ports/ledger.ts'
 import type { RunSummary } from '../../ports/summary.ts'
+import type { Figure } from '../figure.ts'
 import type { RunRecord } from './run-record.ts'
 
 export interface ReportedCheckpoint {
@@ -31,7 +32,7 @@ export interface ReplicaFacts {
 
 /** An animation of one episode that the policy played at one stage of training. */
 export interface Film {
-  readonly stage: 'Beginning' | 'Middle' | 'End'
+  readonly stage: 'Beginning' | 'Middle' | 'End' | 'Best'
   /** The number of steps for which the policy had been trained. */
   readonly trainedSteps: number
   readonly episode: { readonly episodeReturn: number; readonly steps: number; readonly isOver: boolean }
@@ -40,6 +41,8 @@ export interface Film {
 
 export interface Playing {
   readonly films: readonly Film[]
+  /** Whether the actions were sampled. */
+  readonly sampled?: boolean
   /** Sentences that say why animations are missing, and how the environment differs from training. */
   readonly notes: readonly string[]
 }
@@ -63,6 +66,8 @@ export interface RunReport {
   readonly running: boolean
   /** What the run has achieved so far. */
   readonly summary?: RunSummary | undefined
+  /** The score that a comparison gave the run's policy. It takes the place of the summary's return. */
+  readonly score?: Figure & { readonly successRate?: number }
   /** Absent in the report of a single file. */
   readonly wholeRun?: RunDescription | undefined
   readonly replica: ReplicaFacts

@@ -1,4 +1,5 @@
 /** Pure functions that group a report's runs into seeds of one setting, and label the runs and settings. */
+import type { ShownRanking, Side } from '../comparison/model.ts'
 import { differingSettings } from './differences.ts'
 import type { RunReport } from './run-report.ts'
 
@@ -7,10 +8,16 @@ export interface LabelledReport extends RunReport {
   readonly label: string
 }
 
-export interface Setting {
-  /** A label that is unique among the page's settings. */
-  readonly label: string
+export interface Setting extends Side {
   readonly runs: readonly LabelledReport[]
+}
+
+/** The runs of a report. One that is in no setting is neither drawn nor counted, and a note says so. */
+export interface ComparedRuns {
+  readonly reports: readonly LabelledReport[]
+  readonly settings: readonly Setting[]
+  readonly rankings: readonly ShownRanking[]
+  readonly notes: readonly string[]
 }
 
 /** The number of digits of a run's id in a label, which are enough to select the run with `--run`. */
@@ -19,9 +26,9 @@ const LABEL_DIGITS = 6
 /** The length limit for a setting's name and value in a label, so that they fit the legend of a small chart. */
 const MAX_SETTING_LABEL = 28
 
-/** Matches the settings that may differ between seeds of one setting: where the runs ran, when they ended, and what they saved. */
+/** Matches the settings that may differ between seeds of one setting: where the runs ran, and what they saved. */
 const INCIDENTAL =
-  /^(seed|hosts|rendezvous|cores|localPeers|localRank|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
+  /^(seed|hosts|rendezvous|cores|localPeers|localRank|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|metrics|checkpointMs|averaging\.partner)(\.|$)/
 
 /** Matches the names that `compare` gives to data folders. Unlike a name that the user chose, they do not say what was varied. */
 const CELL_FOLDER = /-seed\d+-[0-9a-f]{12}$/
@@ -42,20 +49,26 @@ export function labelled(reports: readonly RunReport[]): LabelledReport[] {
   return reports.map((report, i) => ({ ...report, label: uniqueLabel(choices, i) ?? `run ${i + 1}` }))
 }
 
-/** Groups runs that have the same settings, the same number of peers and different seeds. Every other run forms its own group. */
+/**
+ * Groups runs that have the same settings, the same number of peers and different seeds. Their names may differ only in digits. A run that
+ * was cut short of its budget is no seed of those that reached it. Every other run forms its own group.
+ */
 export function bySetting(reports: readonly LabelledReport[]): Setting[] {
   const differences = differencesOf(reports)
-  const alike = Map.groupBy(reports, ({ record }, i) => (record === null ? i : JSON.stringify(differences.map(([, values]) => values[i]))))
+  const alike = Map.groupBy(reports, ({ record, name, summary }, i) => {
+    const isWhole = !['stopped', 'failed'].includes(summary?.reason ?? 'stopped')
+    return record === null ? i : JSON.stringify([name?.replace(/\d+/g, ''), isWhole, differences.map(([, values]) => values[i])])
+  })
   const groups = [...alike.values()].flatMap((runs) => (new Set(runs.map(seedOf)).size === runs.length ? [runs] : runs.map((run) => [run])))
   const varied = variedTexts(groups.map((runs) => runs[0]!))
   const choices = groups.map((runs, i) => {
     const { name, label, title } = runs[0]!
-    if (runs.length === 1) return [(CELL_FOLDER.test(label) && varied[i]) || null, label]
+    if (runs.length === 1) return [(CELL_FOLDER.test(label) && varied[i]) || null, label, `${label}, seed ${seedOf(runs[0]!)}`]
     return [runs.every((run) => run.name === name) ? name : null, varied[i]!, title].map((text) =>
       text ? `${text} (${runs.length} seeds)` : null,
     )
   })
-  return groups.map((runs, i) => ({ runs, label: uniqueLabel(choices, i) ?? runs.map(({ label }) => label).join(', ') }))
+  return groups.map((runs, i) => ({ runs, look: i, label: uniqueLabel(choices, i) ?? `${runs[0]!.label} and ${runs.length - 1} more` }))
 }
 
 export function seedOf({ manifest }: RunReport): number | undefined {

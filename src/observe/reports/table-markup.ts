@@ -26,11 +26,15 @@ export function strokeOf({ stroke, dash }: ReturnType<typeof lineStyle>): string
   return `stroke="var(${stroke})" stroke-dasharray="${DASHES[dash] ?? 'none'}"`
 }
 
+/** A piece of the curve with this number, to stand before its name. */
+export function lineMarkup(line: number): string {
+  return `<svg class="mark" width="18" height="3" aria-hidden="true"><path d="M0 1.5h18" stroke-width="3" ${strokeOf(lineStyle(line))}/></svg>`
+}
+
 function cell(tag: 'td' | 'th', value: Cell): string {
   if (typeof value === 'string') return `<${tag}>${escaped(value)}</${tag}>`
   if ('number' in value) return `<${tag} class="number">${escaped(value.number)}</${tag}>`
-  const mark = `<svg class="mark" width="18" height="3" aria-hidden="true"><path d="M0 1.5h18" stroke-width="3" ${strokeOf(lineStyle(value.line))}/></svg>`
-  return `<${tag} class="named">${mark}${escaped(value.text)}</${tag}>`
+  return `<${tag} class="named">${lineMarkup(value.line)}${escaped(value.text)}</${tag}>`
 }
 
 /** A table with the paragraph `about` above it. */

@@ -1,14 +1,14 @@
-/** The rankings of ordinary runs as text, as CSV and as curves. */
+/** The rankings of ordinary runs as text, as CSV, and as the values that pictures and pages show. */
 
+import { type Panel, panelOf, type ShownRanking, type Side } from '../../observe/comparison/model.ts'
 import { count, mean, percent, plural, terminalSafe } from '../../observe/format.ts'
 import { flag } from '../../util/advice.ts'
 import { csvLine } from '../../util/csv.ts'
 import { listed } from '../../util/listed.ts'
 import { meanOf } from '../../util/numbers.ts'
-import { curveOf, type Panel } from './curves.ts'
 import { MOST_ADVISED_SEEDS } from './limits.ts'
 import type { Estimated } from './ranking.ts'
-import { bySetting, bySituation, type Entry, labelOf, type RankedSetting, type Ranking, valuesAmong } from './rankings.ts'
+import { bySetting, bySituation, type Entry, labelOf, type RankedSetting, type Ranking, rankingsOf, valuesAmong } from './rankings.ts'
 import { MIN_INTERVAL_SEEDS, markdownTable } from './table.ts'
 
 /** The tables and conclusions of all rankings. */
@@ -51,7 +51,7 @@ function settingsTable(settings: readonly RankedSetting[]): string {
     all.some((run) => run.successRate !== undefined) && ['success', (setting) => percent(overSeeds(setting, (run) => run.successRate))],
     all.some((run) => run.sampled) && ['sampled', ({ runs }) => `${runs.filter((run) => run.sampled).length} of ${runs.length}`],
     ['steps', (setting) => count(overSeeds(setting, (run) => run.trainingSteps))],
-    ['seeds', ({ runs, failures, seeds }) => `${runs.length} of ${seeds}${failures.length > 0 ? `, ${failures.length} failed` : ''}`],
+    ['seeds', (setting) => seedsText(setting)],
   ]
   const shown = columns.filter((column) => column !== false)
   return markdownTable(
@@ -60,7 +60,11 @@ function settingsTable(settings: readonly RankedSetting[]): string {
   )
 }
 
-function withInterval(estimate: Estimated | null): string {
+function seedsText({ runs, failures, seeds }: RankedSetting, unit = ''): string {
+  return `${runs.length} of ${seeds}${unit}${failures.length > 0 ? `, ${failures.length} failed` : ''}`
+}
+
+export function withInterval(estimate: Estimated | null): string {
   if (estimate === null) return '-'
   return `${mean(estimate.mean)}${estimate.interval === null ? '' : ` [${estimate.interval.map(mean).join(', ')}]`}`
 }
@@ -145,14 +149,34 @@ export function runsCsv(entries: readonly Entry[]): string {
   return [header, ...lines].map(csvLine).join('')
 }
 
-/** A panel for each of `rankings`, with a curve for each setting that has one. */
-export function runPanels(entries: readonly Entry[], rankings: readonly Ranking[]): Panel[] {
-  return bySituation(entries).map((situation, i) => {
-    const valuesOf = valuesAmong(situation)
-    const curves = bySetting(situation).flatMap((runs) => {
-      const results = runs.flatMap(({ result }) => (result?.curve.length ? result : []))
-      return results.length === 0 ? [] : { name: labelOf(valuesOf(runs[0]!)), points: curveOf({ results }) }
+export interface ShownRuns {
+  /** The settings in the order of the grid, which gives them their colours, from `firstLook` on. */
+  readonly sides: readonly (Side & { readonly runs: readonly Entry[] })[]
+  /** A ranking and a panel of curves for each situation. */
+  readonly rankings: readonly ShownRanking[]
+  readonly panels: readonly Panel[]
+}
+
+export function shownRuns(entries: readonly Entry[], firstLook = 0): ShownRuns {
+  const rankings = rankingsOf(entries)
+  let look = firstLook
+  const shown = bySituation(entries).map((runsOfAll, i) => {
+    const [{ situation, settings }, valuesOf] = [rankings[i]!, valuesAmong(runsOfAll)]
+    const sides = bySetting(runsOfAll).map((runs) => {
+      const own = labelOf(valuesOf(runs[0]!))
+      const seeds = runs.map(({ result }) => result?.curve ?? [])
+      return { own, label: situation ? `${own}, ${situation}` : own, look: look++, runs, seeds }
     })
-    return { title: rankings[i]!.situation, curves }
+    const rows = settings.map((setting) => ({
+      ...{ label: setting.label, look: sides.find(({ own }) => own === setting.label)!.look, score: setting.score },
+      ...{ seeds: setting.runs.map((run) => run.mean), figure: withInterval(setting.score), count: seedsText(setting, ' seeds') },
+    }))
+    const title = `Return of the policy${situation && ` with ${situation}`}`
+    return { sides, panels: panelOf(situation, sides), ranking: { title, verdict: verdict(rankings[i]!), rows } }
   })
+  return {
+    sides: shown.flatMap(({ sides }) => sides),
+    rankings: shown.map(({ ranking }) => ranking),
+    panels: shown.flatMap(({ panels }) => panels),
+  }
 }

@@ -50,7 +50,7 @@ export function rank<E extends Entrant>(entrants: readonly E[]): { readonly stan
   return { standings, hasWinner }
 }
 
-function estimated(values: readonly number[]): Estimated | null {
+export function estimated(values: readonly number[]): Estimated | null {
   if (values.length === 0) return null
   const { mean, error } = estimateOf(values)
   if (values.length < MIN_INTERVAL_SEEDS) return { mean, interval: null }

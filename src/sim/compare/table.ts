@@ -41,7 +41,7 @@ const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[
     },
   },
   hasFinalPolicies
-    ? { name: `final ${measure}`, of: ({ results }) => withError(estimateOf(results.map(({ finalPolicy }) => finalPolicy!))) }
+    ? { name: `final ${measure}`, of: finalFigure }
     : { name: `last ${measure}`, of: ({ results }) => short(median(results.map(({ finalReturn }) => finalReturn))) },
   {
     name: 'MB sent by each until then',
@@ -95,6 +95,10 @@ export function warningLines(results: readonly CellResult[]): string[] {
     const which = `${warned.length} of ${plural(runs.length, 'run')} with ${plural(nodes, 'peer')}${label && ` (${label})`}`
     return `warning: in ${which}, as with seed ${warned[0]!.cell.seed}: ${warned[0]!.warnings!.join(' ')}`
   })
+}
+
+export function finalFigure({ results }: Group): string {
+  return withError(estimateOf(results.map(({ finalPolicy }) => finalPolicy!)))
 }
 
 function haveFinalPolicies(results: readonly CellResult[]): boolean {

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import axe from 'axe-core'
+import { arranged } from '../../../src/cli/pages/compared-runs.ts'
 import { pageParts } from '../../../src/cli/pages/page-parts.ts'
 import { comparisonPage } from '../../../src/observe/reports/comparison-page.ts'
 import { encodeGif } from '../../../src/observe/reports/gif.ts'
@@ -217,7 +218,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
     writeFileSync(file, reportPage(reportOf(recordOf(EVIL)), PLAYED, parts))
     const several = join(folder, 'several.html')
     const runs = [1, 2, 2].map((value, seed) => reportOf(recordOf(EVIL), { name: `${value} ${EVIL}`, manifest: { [EVIL]: value, seed } }))
-    writeFileSync(several, comparisonPage(labelled(runs), [EVIL], parts))
+    writeFileSync(several, comparisonPage(arranged(labelled(runs)), [EVIL], parts))
     const search = join(folder, 'search.html')
     const searched = recordOf(EVIL)
     for (const selections of [1, 2, 3, 4]) searched.takeSearch(searching(status, selections, EVIL), 20 * selections)
@@ -242,7 +243,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         page.$eval('.names', ({ children }) => [...children].map((entry) => entry.lastChild!.previousSibling!.textContent!.trim()))
       for (const [path, lines, first] of [
         [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled'], others],
-        [several, [`1 ${EVIL}`, `2 ${EVIL} (2 seeds)`], others],
+        [several, [`1 ${EVIL}`, `2 ${EVIL} (2 seeds)`], others.toSpliced(1, 0, 'Evaluation return').slice(0, 5)],
         [search, ['atlas/0', 'atlas/1', `${EVIL}/0`], ['Score of each candidate', 'gamma', 'learningRate', 'Mean return', 'Success rate']],
       ] as const) {
         await page.goto(`file://${path}`)

@@ -1,12 +1,12 @@
 /** The grid, the ranking and the views of a comparison of ordinary runs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { drawPicture } from '../../../src/observe/comparison/picture.ts'
 import { planCell } from '../../../src/sim/compare/cell.ts'
 import { gridOf } from '../../../src/sim/compare/grid.ts'
 import { episodeSeed, type RunResult, runCellsOf, type Scored } from '../../../src/sim/compare/ordinary.ts'
-import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { rank } from '../../../src/sim/compare/ranking.ts'
-import { rankingsText, runPanels, runsCsv } from '../../../src/sim/compare/ranking-views.ts'
+import { rankingsText, runsCsv, shownRuns } from '../../../src/sim/compare/ranking-views.ts'
 import { type Entry, rankingsOf } from '../../../src/sim/compare/rankings.ts'
 import { meanOf } from '../../../src/util/numbers.ts'
 import { seededRandom } from '../../../src/util/random.ts'
@@ -120,7 +120,7 @@ test('the values of users stay text in the CSV file and the picture', () => {
     runsCsv(entries),
     "env,algo,env.name,seed,source,reason,steps,return\nroom-v0,ppo,'=SUM(1),1,failure,'@cmd,,\nroom-v0,ppo,<script>,1,training,,300,-3\nroom-v0,ppo,<script>,1,score,,600,-2\n",
   )
-  const svg = drawPicture({ title: '', panels: runPanels(entries, rankingsOf(entries)), threshold: null, command: '' })
+  const svg = drawPicture({ title: '', ...shownRuns(entries), labels: { x: '', y: '' } })
   assert.ok(svg.includes('env.name &lt;script&gt;') && !svg.includes('<script'))
 })
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { drawPicture } from '../../../src/observe/comparison/picture.ts'
 import type { CellResult } from '../../../src/sim/compare/cell.ts'
-import { panelsOf } from '../../../src/sim/compare/curves.ts'
+import { shownSwarms } from '../../../src/sim/compare/curves.ts'
 import { goalOf } from '../../../src/sim/compare/goal.ts'
 import { heldAt } from '../../../src/sim/compare/groups.ts'
-import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { comparisonCsv, comparisonTable, conclusions } from '../../../src/sim/compare/table.ts'
 
 function results(nodes: number, sustained: readonly (number | null)[], flags: Record<string, string> = {}): CellResult[] {
@@ -91,18 +91,18 @@ test('every evaluation is a line of CSV', () => {
   )
 })
 
-test('curves: the median over the seeds between its quartiles, a panel for each way, one colour for each number of peers', () => {
+test('curves: the mean over the seeds within their range, a panel for each way, one colour for each number of peers', () => {
   const withCurve = (all: readonly CellResult[]) =>
     all.map((result, i) => ({ ...result, curve: [0, 1_000, 2_000].map((steps) => [steps, steps / 100 + 5 * i] as const) }))
   const swarm = (strategy: string) => [2, 4].flatMap((nodes) => withCurve(results(nodes, [1, 1, 1], { strategy })))
-  const panels = panelsOf([...withCurve(results(1, [1, 1, 1])), ...swarm('pairwise'), ...swarm('broadcast')])
+  const { panels, ...shown } = shownSwarms([...withCurve(results(1, [1, 1, 1])), ...swarm('pairwise'), ...swarm('broadcast')])
   assert.deepEqual(
-    panels.map(({ title, curves }) => [title, ...curves.map(({ name }) => name)]),
-    ['strategy pairwise', 'strategy broadcast'].map((title) => [title, '1 peer', '2 peers', '4 peers']),
+    panels.map(({ title, curves }) => [title, ...curves.map(({ label, look }) => `${label} ${look}`)]),
+    ['strategy pairwise', 'strategy broadcast'].map((title) => [title, '1 peer 0', '2 peers 1', '4 peers 2']),
   )
-  const last = panels[0]!.curves[0]!.points.at(-1)
-  assert.deepEqual(last, { steps: 2_000, median: 25, low: 20, high: 30 })
-  const svg = drawPicture({ title: 'a < b', panels, threshold: 20, command: 'grapevine compare --peers 1,2,4' })
+  const last = panels[0]!.curves[0]!.band.at(-1)
+  assert.deepEqual(last, { x: 2_000, centre: 25, low: 20, high: 30 })
+  const svg = drawPicture({ title: 'a < b', panels, ...shown, threshold: 20, command: 'grapevine compare --peers 1,2,4' })
   assert.equal(svg.match(/<polyline/g)?.length, 6)
   for (const words of [
     'a &lt; b',
