@@ -2,12 +2,6 @@
 import { loadPolicy } from 'grapevine-rl/policy'
 import { game } from './game.js'
 
-const status = document.querySelector('#status')
-try {
-  const policy = await loadPolicy('policy.safetensors')
-  game.player = (view) => policy.act(view, { deterministic: true })
-  status.textContent = 'The trained policy is playing inside this page.'
-} catch (error) {
-  status.textContent = error.message
-  throw error
-}
+const policy = await loadPolicy('policy.safetensors')
+game.player = (view) => policy.act(view, { deterministic: true })
+document.querySelector('#status').textContent = 'The trained policy is playing inside this page.'

@@ -3,15 +3,13 @@
  * In a clone, run `npm run test:tools` once, and then `node scripts/examples/web-game/train.ts`. Ctrl-C ends it.
  */
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
+import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import type { AddressInfo } from 'node:net'
-import { extname, join } from 'node:path'
+import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { train } from 'grapevine-rl'
 import type { Browser, Page } from 'playwright-core'
+import { address, invitation, server } from './serve.ts'
 
 type View = Record<'grape' | 'stone', { offset: number; height: number }>
 type State = { view: View; score: number; isOver: boolean }
@@ -53,9 +51,7 @@ process.once('SIGINT', () => stop.abort())
 process.on('SIGTERM', () => stop.abort())
 
 const browser = await launch()
-const server = serve()
-await once(server, 'listening')
-const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+copyModule('policy.js')
 try {
   const policy = await train(harvest, {
     steps: 4_000,
@@ -72,7 +68,7 @@ try {
   stop.signal.throwIfAborted()
   await compareInPage()
   await browser.close()
-  console.log(`Watch the policy play at ${address}/?policy (Ctrl-C ends the server).`)
+  console.log(invitation)
   await stopped
 } catch (error) {
   if (!stop.signal.aborted) throw error
@@ -105,22 +101,14 @@ async function open(query: string): Promise<Page> {
   return page
 }
 
-/** Serves this folder, and Grapevine's modules under /grapevine/. */
-function serve() {
-  const library = fileURLToPath(new URL('.', import.meta.resolve('grapevine-rl/policy')))
-  const types: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript' }
-  return createServer(async (request, response) => {
-    try {
-      // Parsing the URL removes every "..".
-      const { pathname } = new URL(request.url!, address)
-      const [, module] = pathname.split(/^\/grapevine\//)
-      const file = module === undefined ? join(here, pathname === '/' ? 'index.html' : pathname) : join(library, module)
-      const content = await readFile(file)
-      response.writeHead(200, { 'content-type': types[extname(file)] ?? 'application/octet-stream' }).end(content)
-    } catch {
-      response.writeHead(404).end()
-    }
-  }).listen(0, '127.0.0.1')
+/** Copies a module of Grapevine, and those that it imports, into the folder `grapevine`, so that this folder is a whole web site. */
+function copyModule(name: string, copied = new Set<string>()): void {
+  if (copied.has(name)) return
+  copied.add(name)
+  const source = fileURLToPath(new URL(name, import.meta.resolve('grapevine-rl/policy')))
+  cpSync(source, join(here, 'grapevine', name))
+  for (const [, path] of readFileSync(source, 'utf8').matchAll(/(?:from|import)\s*\(?"(\.[^"]+\.js)"/g))
+    copyModule(posix.join(posix.dirname(name), path!), copied)
 }
 
 function launch(): Promise<Browser> {
