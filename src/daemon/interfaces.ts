@@ -38,7 +38,8 @@ export async function openControl(running: Running, keys: Keys, policies: Policy
     unban: (request) => unbanPeer(running, request),
     // Delay the stop so that the answer is sent first. The client then waits for the folder's lock to be released.
     stop: ({ all }) => void systemClock.after(10, () => end('asked to stop', all === true)),
-    checkpoint: () => keeper.checkpoint(),
+    checkpoint: async () => void (await keeper.checkpoint()),
+    dashboard,
     policies: policies.command,
     ports: () => heldPorts(settings.listen, ports.network.addresses(), dashboard()?.url),
     ...agentCommands(settings.modules),

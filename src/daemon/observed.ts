@@ -16,6 +16,7 @@ import type { Replica } from '../ports/replica.ts'
 import { hasEvalEnv } from '../settings/eval-env.ts'
 import { joinFlags } from '../settings/machines/commands.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { invitation } from './control/inviting.ts'
 import { banPeer } from './control/keeping-out.ts'
 import { shownSettings } from './private-values.ts'
@@ -54,7 +55,10 @@ export function observedPeer(running: Running): Observed {
       pause: () => peer.training.pause(),
       resume: () => peer.training.resume(),
       stop: () => end('asked to stop', false),
-      checkpoint: () => keeper.checkpoint(),
+      async checkpoint() {
+        const failure = await keeper.checkpoint()
+        if (failure !== null) throw new GrapevineError('checkpoint_failed', 'local', `The checkpoint was not saved. ${failure}`)
+      },
       ban: async (id) => void (await banPeer(running, { peer: id, why: DASHBOARD_BAN_REASON, seconds: null })),
     },
     ...playing(running, played, () => peer.recentSnapshot(PLAY_REPLICA_MS)),

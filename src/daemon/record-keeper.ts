@@ -37,7 +37,7 @@ export interface RecordSource {
 }
 
 export class RecordKeeper {
-  /** The run's curves from before this start. Set only if records were fetched from peers launched with `--hosts`. */
+  /** The run's curves from before this start. */
   past: Past | undefined
   readonly #options: RecordKeeperOptions
   #startedAtMs = 0
@@ -74,7 +74,7 @@ export class RecordKeeper {
       if (bytes !== null) this.#record = decodeRecord(bytes)
       const ofHosts = await loadHostRecords(storage, source.run.run)
       addCurves({ record: this.#record, clockAheadSeconds: 0 }, ofHosts)
-      if (ofHosts.length > 0) this.past = pastOf(this.#record, source.run.peer)
+      this.past = pastOf(this.#record, source.run.peer)
     } catch (error) {
       this.#failed(error)
     }

@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { HttpHandler } from '../network/streams/shared-port.ts'
 import { readTabPage, type TabFile } from '../platform/browser/files.ts'
-import { tabPath } from '../platform/browser/path.ts'
+import { BAN_QUERY, tabPath } from '../platform/browser/path.ts'
 import { TabSocket } from '../platform/node/tab-socket.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
@@ -27,8 +27,8 @@ const HEADERS: Readonly<Record<string, string>> = {
 export interface Tabs {
   /** Handles the HTTP connections that arrive on the swarm's port. */
   readonly door: HttpHandler
-  /** Lets tabs join `run` from now on. */
-  open(run: string): void
+  /** Lets tabs join `run` from now on. A tab that knows the run can ask whether it `isBanned`. */
+  open(run: string, isBanned: (peer: string) => boolean): void
   close(): void
 }
 
@@ -52,8 +52,13 @@ export async function serveTabs(): Promise<Tabs> {
   const accepted = new WeakMap<Socket, (inside: Socket) => void>()
   const sockets = new Set<Socket>()
   let path: string | null = null
+  let isBanned = (_: string) => false
   const http = createServer({ maxHeaderSize: MAX_TAB_HEADER_BYTES, requestTimeout: TAB_REQUEST_MS, headersTimeout: TAB_REQUEST_MS })
-  http.on('request', (request, response) => answer(files, request, response))
+  http.on('request', (request, response) => {
+    const [asked, peer] = (request.url ?? '').split(BAN_QUERY)
+    if (asked === path && peer !== undefined) response.writeHead(200, HEADERS).end(JSON.stringify(isBanned(peer)))
+    else answer(files, request, response)
+  })
   const webSockets = new WebSocketServer({ noServer: true, perMessageDeflate: false, maxPayload: MAX_TAB_MESSAGE_BYTES })
   http.on('upgrade', (request, stream, head) => {
     const socket = stream as Socket
@@ -71,7 +76,8 @@ export async function serveTabs(): Promise<Tabs> {
       socket.once('close', () => sockets.delete(socket))
       http.emit('connection', socket)
     },
-    open: (run) => {
+    open: (run, bans) => {
+      isBanned = bans
       path = tabPath(run)
     },
     close: () => {

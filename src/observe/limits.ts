@@ -31,6 +31,9 @@ export const STATUS_EVERY_PERIODS = 4
 /** The most bytes that may be queued for a page that does not read. Beyond this its connection is closed, and it may reconnect. */
 export const MAX_UNSENT_BYTES = 1_048_576
 
+/** How long a closing dashboard waits for its last messages to leave, in milliseconds. Only a page that does not read needs that long. */
+export const LAST_MESSAGE_MS = 500
+
 /** The most event streams that may be open at once: enough for a few people with a few pages each. */
 export const MAX_STREAMS = 16
 
@@ -46,7 +49,7 @@ export const MAX_HEADER_BYTES = 4_096
 /** The time in which a whole request must arrive, in milliseconds. A request is normally one packet. */
 export const REQUEST_ARRIVAL_MS = 5_000
 
-/** Bytes of the token that commands need: 256 bits cannot be guessed. */
+/** Bytes of the dashboard's token: 256 bits cannot be guessed. */
 export const TOKEN_BYTES = 32
 
 // The record of a run: the history that a peer keeps in its data folder, for reports

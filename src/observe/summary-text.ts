@@ -57,6 +57,11 @@ export function endOf(reason: string): string {
   return Object.hasOwn(ENDS, reason) ? reason : 'stopped'
 }
 
+/** How a peer has ended, for the reason of its `stopped` event. */
+export function endText(reason: string): string {
+  return `This peer has finished, because ${ENDS[endOf(reason)] ?? `it was ${reason === 'interrupted' || reason === 'asked to stop' ? reason : 'stopped'}`}.`
+}
+
 /** Adds the sentences for the user to a summary's figures. `result` is the first line. `taking` says how to get the best policy. */
 export function withLines(figures: SummaryFigures, result: string, taking: string, wasSolved = false): RunSummary {
   const { steps, reason, improving, continuingPeers } = figures

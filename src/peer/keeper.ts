@@ -125,16 +125,21 @@ export class Keeper implements BestStore {
     this.#loop ??= this.#run(this.#ending.signal)
   }
 
-  /** Saves a checkpoint after any save in progress. It never rejects; a failure is reported as a warning. */
-  checkpoint(): Promise<void> {
-    return this.#inTurn(() => this.#save(this.#replayIsRegular(), this.#ending.signal)).catch((error: unknown) => {
+  /** Saves a checkpoint after any save in progress, and resolves with null. After a failure it warns, and resolves with the cause. */
+  async checkpoint(): Promise<string | null> {
+    try {
+      await this.#inTurn(() => this.#save(this.#replayIsRegular(), this.#ending.signal))
+      return null
+    } catch (error) {
+      const cause = messageOf(error)
       // A failed learner is reported by its owner, which ends the run. A save that fails during shutdown is followed by the last one.
-      if (this.#ending.signal.aborted || this.#learnerFailed) return
-      this.#warn(
-        'checkpoint_failed',
-        `No checkpoint could be written; training continues, and the next one is tried when it is due. ${messageOf(error)}`,
-      )
-    })
+      if (!this.#ending.signal.aborted && !this.#learnerFailed)
+        this.#warn(
+          'checkpoint_failed',
+          `No checkpoint could be written; training continues, and the next one is tried when it is due. ${cause}`,
+        )
+      return cause
+    }
   }
 
   /** Saves the checkpoint of a finished run. It has no deadline, and after a failure `saveLast` tries again. */

@@ -167,6 +167,7 @@ export class Peer {
       gain: this.gain,
       peers: () => this.alive,
       consensusDistance: () => this.consensusDistance(),
+      isPaused: () => this.training.paused,
     })
   }
 

@@ -12,6 +12,7 @@ interface StatsOptions extends PeerContext {
   readonly peers: () => number
   /** The steps of all peers, from the ledger. */
   readonly allSteps: () => number
+  readonly isPaused: () => boolean
   readonly gain: Pick<GainMeter, 'tick'>
   /** How far the peers' weights are apart, or null if that is unknown. */
   readonly consensusDistance: () => number | null
@@ -46,7 +47,8 @@ export class Stats {
     const { learner, clock, network, peers, consensusDistance, emit } = this.#options
     const progress = learner.progress()
     const atMs = clock.now()
-    this.#measure(progress.steps, atMs)
+    if (this.#options.isPaused()) this.#rest(progress.steps, atMs)
+    else this.#measure(progress.steps, atMs)
     this.#options.gain.tick()
     emit({
       event: 'stats',
@@ -76,6 +78,11 @@ export class Stats {
     return { steps: allSteps(), stepsPerSecond: swarmSpeed(this.stepsPerSecond, remotes, clock.now()) }
   }
 
+  #rest(steps: number, atMs: number): void {
+    this.#last = { atMs, steps, made: 0, tookMs: 0 }
+    this.stepsPerSecond = this.steadyStepsPerSecond = 0
+  }
+
   /**
    * Updates the step rate. Steps can arrive rarely and in large batches, so an interval without new steps lowers the rate gradually instead
    * of zeroing it.
@@ -87,7 +94,7 @@ export class Stats {
       return
     }
     const sinceMs = atMs - last.atMs
-    if (sinceMs <= 0) return
+    if (sinceMs <= 0 || (this.#hasEnded && steps === last.steps)) return
     // A run's final event may come just after the previous one and still add a whole batch of steps. Such a short interval is merged with
     // the one before, so that the rate does not spike.
     const isBrief = sinceMs < STATS_PERIOD_MS / 2

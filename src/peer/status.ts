@@ -73,7 +73,7 @@ export function peerStatus(
     ...(machine && { machine }),
     steps: progress.steps,
     updates: progress.updates,
-    stepsPerSecond: peer.stats.stepsPerSecond,
+    stepsPerSecond: peer.training.paused ? 0 : peer.stats.stepsPerSecond,
     steadyStepsPerSecond: peer.stats.steadyStepsPerSecond,
     returnMean: progress.returnMean,
     ...(progress.returnBound && { returnBound: progress.returnBound }),

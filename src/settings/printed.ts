@@ -240,6 +240,8 @@ export function localOf(settings: Map, inPython: boolean) {
     'swarm-key': mapOf(settings.swarmKey).file,
     rendezvous: mapOf(settings.rendezvous).address,
     'planned-peers': settings.plannedPeers ?? null,
+    // The default address is left out, because giving it would open the dashboard to other accounts.
+    ...(!settings.httpGiven && mapOf(settings.http).port === 0 && { http: null }),
     'no-http': settings.http === null || null,
     'init-from': settings.initFrom,
     demonstrations: settings.demonstrations ?? null,

@@ -98,6 +98,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly opensSwarm?: true
   /** Set if the user gave `--trust`. The field `trust` is also true with a swarm key, an allow-list, or only loopback addresses. */
   readonly trustGiven?: true
+  /** Set if the user gave `--http`. Otherwise the dashboard needs its token, also on loopback. */
+  readonly httpGiven?: true
   readonly until: Until
   readonly minPeriodMs: number
   /** False turns gradient averaging off. If absent, the peer averages gradients whenever that speeds training up. */
@@ -306,6 +308,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     trust,
     ...(given.trust === true ? { trustGiven: true as const } : {}),
     http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
+    ...(given.http !== undefined && { httpGiven: true as const }),
     until: untilTimesteps(given.until, assigned) ?? { kind: 'forever' },
     minPeriodMs,
     ...(averagesGradients ? {} : { averageGradients: false as const }),

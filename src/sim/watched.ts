@@ -5,7 +5,7 @@
 
 import { consensusLevels } from '../average/period.ts'
 import { withSeals } from '../envs/identity/privacy/arguments.ts'
-import type { Link, Observed } from '../observe/dashboard/source.ts'
+import type { Ending, Link, Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -57,7 +57,7 @@ export class WatchedSwarm implements Observed {
   /** The creator's last known status, which is shown while it is down. */
   #last: PeerStatus | null = null
   #pause: PromiseWithResolvers<void> | null = null
-  #over = false
+  #over: Ending | null = null
 
   constructor(nodes: readonly SimulatedNode[], settings: PeerSettings, onlooker: Onlooker) {
     this.#nodes = nodes
@@ -111,6 +111,10 @@ export class WatchedSwarm implements Observed {
     }
     if (this.#last === null) throw new GrapevineError('not_running', 'local', 'The simulation has not begun.')
     return { ...this.#last, paused: this.#pause !== null }
+  }
+
+  ending(): Ending | null {
+    return this.#over
   }
 
   statistics(): Readonly<Record<string, number>> {
@@ -180,7 +184,7 @@ export class WatchedSwarm implements Observed {
   end(rounds: number): void {
     if (this.#over) return
     const { steps } = this.status()
-    this.#over = true
+    this.#over = { hasFailed: false, message: `The simulation is over after ${rounds} rounds.` }
     this.#emit({ event: 'stopped', reason: `the simulation is over after ${rounds} rounds`, steps })
   }
 

@@ -28,7 +28,7 @@ test('an agent learns from a loop that runs by itself, whose policy can be had, 
   await peer.start()
   assert.equal(peer.status().environment, 'program:agent-v0')
   // The page cannot play in an environment that the program steps.
-  const page = await fetch(new URL('/api/invitation', (await listening).http!))
+  const page = await fetch(new URL('api/invitation', (await listening).http!))
   assert.equal(((await page.json()) as { plays: boolean }).plays, false)
   let mean = 0
   for (let step = 1; step <= MOST_STEPS && mean < 0.95; step++) {

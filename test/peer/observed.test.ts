@@ -22,7 +22,7 @@ test('a daemon serves its dashboard, obeys its token, keeps it secret, and takes
   const { url, token } = daemon.dashboard!
   const listening = events.find((event) => event.event === 'listening')
   assert.equal(listening?.http, url)
-  assert.match(url, /^http:\/\/127\.0\.0\.1:\d+\/$/)
+  assert.equal(url, `http://127.0.0.1:${new URL(url).port}/${token}/`)
   const file = join(dataDir, 'http-token')
   assert.equal(readFileSync(file, 'utf8'), `${token}\n`)
   if (process.platform !== 'win32') assert.equal(statSync(file).mode & 0o777, 0o600)
@@ -31,7 +31,7 @@ test('a daemon serves its dashboard, obeys its token, keeps it secret, and takes
     const headers = { origin: new URL(url).origin, 'content-type': 'application/json', authorization: `Bearer ${token}` }
     return (await fetch(new URL(`/api/${name}`, url), { method: 'POST', headers, body: '{}' })).status
   }
-  const read = async (path: string) => (await fetch(new URL(path, url))).text()
+  const read = async (path: string) => (await fetch(new URL(`.${path}`, url))).text()
   assert.equal(await command('pause'), 200)
   assert.deepEqual([daemon.status().paused, JSON.parse(await read('/api/status')).paused], [true, true])
   const { steps } = daemon.status()
@@ -43,7 +43,7 @@ test('a daemon serves its dashboard, obeys its token, keeps it secret, and takes
   const key = readFileSync(join(dataDir, readdirSync(dataDir).find((name) => name.includes('identity'))!)).toString('latin1')
   const told = await Promise.all(['/', '/api/status', '/api/run', '/api/events', '/api/curves', '/api/invitation', '/metrics'].map(read))
   for (const text of [...told, JSON.stringify(events)]) {
-    assert.ok(!text.includes(token))
+    assert.ok(!text.replace(url, '').includes(token))
     assert.ok(!text.includes(key))
   }
   assert.equal(await command('checkpoint'), 200)

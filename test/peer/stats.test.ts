@@ -26,6 +26,7 @@ async function ratesOf(
     emit: (event: PeerEvent) => event.event === 'stats' && rates.push(isShown ? stats.steadyStepsPerSecond : event.stepsPerSecond),
   }
   const stats: Stats = new Stats({
+    isPaused: () => false,
     ...(context as unknown as PeerContext),
     allSteps: () => 0,
     peers: () => 0,

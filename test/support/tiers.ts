@@ -78,6 +78,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/scripts',
     // The dashboard, and a browser tab
     'e2e/browser/page',
+    'e2e/browser/present',
     'e2e/browser/two-tabs',
     // Native TensorFlow
     'e2e/cli/tensorflow',

@@ -1,5 +1,6 @@
 /** `grapevine dashboard [FOLDER]`: serves the dashboard of a run on loopback until Ctrl-C, whether or not the run is still training. */
 import { resolve } from 'node:path'
+import type { Dashboard } from '../../daemon/dashboard.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 
@@ -12,11 +13,12 @@ export const addDashboard: AddCommand = (program, { io }) => {
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine dashboard', 'grapevine dashboard ./night'))
   command.action(async (named: string | undefined, { dataDir, json }: { dataDir?: string; json?: boolean }) => {
-    const [{ listRuns }, { viewRun }, { serveDashboard }, { newToken }] = await Promise.all([
+    const [{ listRuns }, { viewRun }, { serveDashboard }, { newToken }, { askDaemon }] = await Promise.all([
       import('../runs/listing.ts'),
       import('../pages/run-view.ts'),
       import('../../observe/dashboard/server.ts'),
       import('../../observe/dashboard/guard.ts'),
+      import('../../platform/node/control.ts'),
     ])
     const folder = named ?? dataDir ?? (await listRuns([])).runs[0]?.folder
     if (folder === undefined)
@@ -25,15 +27,13 @@ export const addDashboard: AddCommand = (program, { io }) => {
     const left = new Promise((done) => leaving.signal.addEventListener('abort', done))
     const release = io.onLeave(() => leaving.abort())
     try {
-      const dashboard = await serveDashboard(
-        await viewRun(resolve(folder), folder, io, leaving.signal),
-        { host: '127.0.0.1', port: 0 },
-        newToken(),
-      )
+      const view = await viewRun(resolve(folder), folder, io, leaving.signal)
+      const own = (await askDaemon(resolve(folder), 'dashboard').catch(() => null)) as Dashboard | null
+      const dashboard = await serveDashboard(view, { host: '127.0.0.1', port: 0 }, own?.token ?? newToken(), true)
       const { url } = dashboard
-      io.out.write(
-        json ? `${JSON.stringify({ url, folder: resolve(folder) })}\n` : `The dashboard of ${folder} is at ${url} until Ctrl-C.\n`,
-      )
+      const ofPeer = own === null ? '' : `The running peer has its own page, with buttons, at ${own.url}\n`
+      const text = `The dashboard of ${folder} is at ${url} until Ctrl-C.\n${ofPeer}`
+      io.out.write(json ? `${JSON.stringify({ url, folder: resolve(folder), peerUrl: own?.url ?? null })}\n` : text)
       await left
       await dashboard.close()
     } finally {

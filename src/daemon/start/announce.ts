@@ -26,7 +26,7 @@ export interface Interfaces {
 
 /** Opens the control socket, the metric files, the dashboard and the page for browsers. */
 export async function openInterfaces(
-  { record, signal }: Starting,
+  { record, life, signal }: Starting,
   { swarmKey, tabs }: Place,
   { secret }: Entered,
   { running, policies }: Saving,
@@ -36,9 +36,9 @@ export async function openInterfaces(
   await openControl(running, { swarmKey, secret }, policies, () => dashboard)
   signal.throwIfAborted()
   writeMetrics(running)
-  dashboard = await openDashboard(running, record.past)
+  dashboard = await openDashboard(running, record.past, life)
   signal.throwIfAborted()
-  tabs?.open(peer.run.id)
+  tabs?.open(peer.run.id, (id) => running.bans.has(id))
   const withKey = settings.swarmKey !== null && 'hex' in settings.swarmKey
   const invite = () => (network.addresses().length === 0 ? null : invitation(running, withKey, swarmKey, secret))
   return { dashboard, tabLink: tabs && tabLink(running, swarmKey), invite }

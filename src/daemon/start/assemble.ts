@@ -153,7 +153,7 @@ export async function prepareSaving(
     emit,
   })
   const curriculum = watchCurriculum(starting, run, keeper, folder)
-  if (link !== null) link.save = () => keeper.checkpoint()
+  if (link !== null) link.save = async () => void (await keeper.checkpoint())
   const policies = await keepPolicies({ peer, ports, secret, keeper }, name)
   closers.push(async () => {
     await Promise.all([keeper.end(isWorthSaving(life)), policies.stop(), peer.stop()])

@@ -25,6 +25,9 @@ const TRAINING_POINTS = 32
  */
 const RECENT = 0.5
 
+/** An evaluation is also outdated once the training return has changed by this share of its size since. */
+const MOVED = 0.3
+
 /** The mean return of the last `count` training episodes, measured when `episodes` episodes had ended in total. */
 interface TrainingPoint extends Measured {
   readonly episodes: number
@@ -45,6 +48,8 @@ export class Summariser {
   readonly #training = new Curves<TrainingPoint>(TRAINING_POINTS)
   /** The last step count at which the learning rate was still at least `FLAT.rate` times its initial value. */
   #highSteps = 0
+  /** The steps of the newest evaluation that the summary no longer shows. */
+  #outdatedSteps = -1
 
   /**
    * `unevaluated` says why the peer has no evaluations, and is null if it has them. `exportAdvice` tells the user how to get the best
@@ -84,7 +89,7 @@ export class Summariser {
     if (observing) return summaryOfHosts(launched, wholeRun, launched.every(hasEnded), this.#exportAdvice)
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
-    const judged = latest !== null && latest.steps >= (reason === null ? RECENT : 1) * progress.steps ? latest : null
+    const judged = latest !== null && (reason === null ? this.#isRecent(latest, progress) : latest.steps >= progress.steps) ? latest : null
     const ofRun = {
       improving: this.#isImproving(judged, history, reason),
       findings: this.examiner.findings(judged),
@@ -124,7 +129,10 @@ export class Summariser {
           reportedSuccess: successes && episodes - successes.unreported,
           unevaluated: this.#unevaluated ?? why,
           noReturn: this.#whyNoReturn(progress),
-          outdated: history.at(-1),
+          outdated:
+            latest?.greedy.count && latest.steps >= (history.at(-1)?.steps ?? 0)
+              ? { ...latest.greedy, steps: latest.steps }
+              : history.at(-1),
           bound: progress.returnBound,
         },
       )
@@ -137,6 +145,14 @@ export class Summariser {
     if (best === null) return last
     const ofBest = { findings: this.examiner.findings(earlierBest), last, ...(evaluations!.hasFallen && { hasFallen: true as const }) }
     return summary({ ...best, ...ofRun, ...ofBest }, notesOf(earlierBest!, progress.steps))
+  }
+
+  /** Once the training return has taken an evaluation's place, that evaluation does not come back. */
+  #isRecent({ steps }: Judged, progress: Progress): boolean {
+    const [then, now] = [this.#trainingMeanAt(steps, progress), progress.returnMean]
+    const hasMoved = then !== null && now !== null && Math.abs(now - then) > MOVED * Math.max(Math.abs(now), Math.abs(then))
+    if (hasMoved || steps < RECENT * progress.steps) this.#outdatedSteps = Math.max(this.#outdatedSteps, steps)
+    return steps > this.#outdatedSteps
   }
 
   #continuing({ peers }: RunDescription, self: string, end: string | null): Pick<RunSummary, 'continuingPeers'> {

@@ -1,5 +1,7 @@
 /**
  * The dashboard's access control: one decision based on a request's headers, made before anything else handles the request.
+ * - Unless the user chose the address, every request for the run needs the token, because other accounts can reach loopback too. The
+ *   token may be the first part of the path, as in the printed address.
  * - The Host header must be a loopback name (`localhost` or 127.0.0.1, with any port so that forwarding works), or the request must have
  *   the token. This defeats DNS rebinding.
  * - A page of another origin can neither read nor send commands, whatever credentials its browser adds.
@@ -12,12 +14,17 @@ import { TOKEN_BYTES } from '../limits.ts'
 export interface Door {
   /** Whether other machines can connect. */
   readonly open: boolean
+  /** Whether this machine's own requests need the token too. */
+  readonly isPrivate?: boolean
   readonly token: string
 }
 
 export interface HttpRequest {
   readonly method: string
+  /** The path without the token. */
   readonly path: string
+  /** Whether the path began with the token, or names a file that is the same for every run. */
+  readonly hasPass?: boolean
   readonly host: string | undefined
   readonly origin: string | undefined
   readonly authorization: string | undefined
@@ -38,12 +45,20 @@ export function newToken(): string {
   return randomBytes(TOKEN_BYTES).toString('base64url')
 }
 
+/** The rest of `path` if its first part is the token, and otherwise null. */
+export function afterToken(path: string, { token }: Door): string | null {
+  const [, first = '', rest] = /^\/([^/]*)(.*)$/.exec(path) ?? []
+  return same(first, token) ? rest! : null
+}
+
 /** Returns the reason to refuse the request, or null if it is allowed. */
 export function judge(request: HttpRequest, door: Door): Refusal | null {
   const { method, host, origin } = request
   if (host === undefined) return refuse(403, 'host', 'A request needs the header Host.')
   if (method !== 'GET' && method !== 'HEAD' && method !== 'POST') return refuse(405, 'method', 'Only GET and POST are answered here.')
-  if ((door.open || !isThisMachine(host)) && !showsToken(request.authorization, door.token, true)) {
+  if ((door.open || door.isPrivate || !isThisMachine(host)) && !request.hasPass && !showsToken(request.authorization, door.token, true)) {
+    if (door.isPrivate)
+      return refuse(401, 'token', 'This dashboard needs its token; open the whole address that was printed, or run grapevine dashboard.')
     const why = door.open ? 'This dashboard is open to other machines' : `${host} is no name of this machine for itself`
     return refuse(401, 'token', `${why}, so it needs the token that the daemon printed on start.`)
   }

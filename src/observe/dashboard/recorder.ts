@@ -2,14 +2,19 @@
 
 import type { PeerStatus } from '../events.ts'
 import { STATUS_EVERY_PERIODS, STREAM_PERIOD_MS } from '../limits.ts'
+import { type Alert, Alerts } from './alerts.ts'
 import { Curves, Journal, MixMeans, type Point, pointOf, Returns, type TimedEvent } from './history.ts'
-import type { Link, Observed } from './source.ts'
+import type { Ending, Link, Observed } from './source.ts'
 import type { Streams } from './streams.ts'
 
-/** A status together with the connections between peers. */
+/** All that the page shows of the present: a status, with the connections between peers and the warnings that stand. */
 export interface LinkedStatus extends PeerStatus {
   readonly links: readonly Link[]
   readonly exchanges: readonly Link[]
+  readonly alerts: readonly Alert[]
+  readonly ending: Ending | null
+  /** When this dashboard was opened, which tells it from an earlier one at the same address. */
+  readonly openedAtUnixMs: number
 }
 
 export class Recorder {
@@ -24,6 +29,8 @@ export class Recorder {
   readonly #curves = new Curves()
   readonly #returns: Returns
   readonly #journal = new Journal()
+  readonly #alerts = new Alerts()
+  readonly #openedAtUnixMs = Date.now()
   readonly #observed: Observed
   readonly #streams: Pick<Streams, 'size' | 'send'>
   readonly #mixes = new MixMeans()
@@ -41,7 +48,8 @@ export class Recorder {
     for (const point of observed.past?.points ?? []) this.#curves.add(point)
     for (const { event, seconds } of observed.past?.events ?? []) this.#journal.add(event, seconds)
     this.#unsubscribe = observed.on((event) => {
-      const seconds = (observed.past?.seconds ?? 0) + (performance.now() - this.#startedAtMs) / 1_000
+      const seconds = this.#seconds
+      this.#alerts.take(event, seconds)
       if (event.event === 'mix') this.#mixes.add(event)
       if (event.event === 'stats') {
         const point = pointOf(event, seconds, this.#mixes.take(), observed.statistics())
@@ -57,15 +65,30 @@ export class Recorder {
     if (typeof this.#timer === 'object') this.#timer.unref()
   }
 
-  /** The current status with its connections. Throws a GrapevineError if the peer is not running. */
+  get #seconds(): number {
+    return (this.#observed.past?.seconds ?? 0) + (performance.now() - this.#startedAtMs) / 1_000
+  }
+
+  /** Throws a GrapevineError if the peer is not running. */
   #linkedStatus(): LinkedStatus {
     const status = this.#observed.status()
     const own = status.peers.filter((peer) => peer.connected).map((peer) => ({ a: status.peer, b: peer.id }))
     const links = this.#observed.links?.() ?? own
-    return { ...status, links, exchanges: this.#observed.exchanges?.(status) ?? links }
+    const [alerts, ending] = [this.#alerts.standing(status, this.#seconds), this.#observed.ending?.() ?? null]
+    return {
+      ...status,
+      links,
+      exchanges: this.#observed.exchanges?.(status) ?? links,
+      alerts,
+      ending,
+      openedAtUnixMs: this.#openedAtUnixMs,
+    }
   }
 
+  /** Sends the pages the last events and the last status. */
   close(): void {
+    this.#periods = 0
+    this.#sendUpdates()
     clearInterval(this.#timer)
     this.#unsubscribe()
   }

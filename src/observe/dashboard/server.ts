@@ -16,7 +16,7 @@ import { parsedJson } from '../../util/json.ts'
 import { MAX_BODY_BYTES, MAX_HEADER_BYTES, MAX_HTTP_CONNECTIONS, REQUEST_ARRIVAL_MS } from '../limits.ts'
 import { createMetrics, type Metrics } from '../metrics/metrics.ts'
 import { type PageFile, readPage } from './files.ts'
-import { type Door, judge } from './guard.ts'
+import { afterToken, type Door, judge } from './guard.ts'
 import { Recorder } from './recorder.ts'
 import { SearchRecorder } from './search.ts'
 import { COMMANDS, type CommandName, type Observed } from './source.ts'
@@ -34,7 +34,7 @@ export interface HttpAddress {
 }
 
 export interface Dashboard {
-  /** The page's URL for a browser on this machine, such as `http://127.0.0.1:8080/`. */
+  /** The page's URL for a browser on this machine, such as `http://127.0.0.1:8080/`. That of a private dashboard ends in `TOKEN/`. */
   readonly url: string
   close(): Promise<void>
 }
@@ -51,8 +51,8 @@ const HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 }
 
-/** Throws GrapevineError `http_address` if it cannot listen on `address`. */
-export async function serveDashboard(observed: Observed, address: HttpAddress, token: string): Promise<Dashboard> {
+/** With `isPrivate`, only those who have the token can read. Throws GrapevineError `http_address` if it cannot listen on `address`. */
+export async function serveDashboard(observed: Observed, address: HttpAddress, token: string, isPrivate = false): Promise<Dashboard> {
   const files = await readPage()
   const server = createServer({
     maxHeaderSize: MAX_HEADER_BYTES,
@@ -68,16 +68,16 @@ export async function serveDashboard(observed: Observed, address: HttpAddress, t
   const bound = server.address()
   const port = bound !== null && typeof bound === 'object' ? bound.port : address.port
   const host = address.host === '0.0.0.0' || address.host === '::' ? '127.0.0.1' : address.host
-  const routes = new Routes(observed, files, { open: !isLoopbackIp(address.host), token })
+  const routes = new Routes(observed, files, { open: !isLoopbackIp(address.host), isPrivate, token })
   server.on('request', (request, response) => void routes.answer(request, response))
   let closing: Promise<void> | null = null
   return {
-    url: `http://${authority(host, port)}/`,
+    url: `http://${authority(host, port)}/${isPrivate ? `${token}/` : ''}`,
     close: () => {
-      closing ??= new Promise((done) => {
-        routes.close()
-        server.close(() => done())
+      closing ??= routes.close().then(async () => {
+        const closed = once(server.close(), 'close')
         server.closeAllConnections()
+        await closed
       })
       return closing
     },
@@ -108,11 +108,17 @@ class Routes {
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     const { method = 'GET', headers } = request
-    const [path = '/', query] = (request.url ?? '/').split('?')
+    const [asked = '/', query] = (request.url ?? '/').split('?')
+    const inner = afterToken(asked, this.#door)
+    // The page asks for its routes relative to its own address, which must therefore end in a slash.
+    if (inner === '') return void response.writeHead(308, { location: `${asked}/` }).end()
+    const path = inner ?? asked
+    const isScript = this.#door.isPrivate === true && path !== '/' && this.#files.has(path)
     const refusal = judge(
       {
         method,
         path,
+        hasPass: inner !== null || isScript,
         host: headers.host,
         origin: headers.origin,
         authorization: headers.authorization,
@@ -136,13 +142,12 @@ class Routes {
     }
   }
 
-  close(): void {
-    this.#streams.close()
-    this.#policyViewers.close()
+  async close(): Promise<void> {
     this.#playFor(0)
     this.#recorder.close()
     this.#metrics.close()
     this.#search.close()
+    await Promise.all([this.#streams.close(), this.#policyViewers.close()])
   }
 
   async #read(path: string, query: URLSearchParams, response: ServerResponse): Promise<void> {

@@ -18,9 +18,17 @@ export interface Link {
   readonly b: string
 }
 
+/** Why a peer has ended for good. `message` is a sentence. */
+export interface Ending {
+  readonly hasFailed: boolean
+  readonly message: string
+}
+
 export interface Observed {
   /** Throws a GrapevineError if the peer is not running. */
   status(): PeerStatus
+  /** Null while the peer runs. */
+  ending?(): Ending | null
   /** Named training statistics of the last update (`train/entropy_loss`, ...). */
   statistics(): Readonly<Record<string, number>>
   /** The CPU time of the learner thread in milliseconds, or null if it is unknown. */

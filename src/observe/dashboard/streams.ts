@@ -2,8 +2,9 @@
  * Server-Sent Events to the open pages. If a page does not read and MAX_UNSENT_BYTES are queued for it, its connection is closed, and its
  * browser reconnects.
  */
+import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { MAX_STREAMS, MAX_UNSENT_BYTES } from '../limits.ts'
+import { LAST_MESSAGE_MS, MAX_STREAMS, MAX_UNSENT_BYTES } from '../limits.ts'
 
 export class Streams {
   readonly #open = new Set<ServerResponse>()
@@ -43,7 +44,9 @@ export class Streams {
     }
   }
 
-  close(): void {
-    for (const response of this.#open) response.end()
+  /** Resolves when the last messages have left, or LAST_MESSAGE_MS have passed. */
+  async close(): Promise<void> {
+    const signal = AbortSignal.timeout(LAST_MESSAGE_MS)
+    await Promise.allSettled([...this.#open].map((response) => once(response.end(), 'close', { signal })))
   }
 }

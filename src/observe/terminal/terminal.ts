@@ -95,6 +95,7 @@ function cooperationLines({ search, averaging, graph }: Greeting): string[] {
 
 function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
   if (dashboard === null) return []
+  if (new URL(dashboard.url).pathname !== '/') return [`  dashboard    ${dashboard.url}`]
   const where = `${dataDir}${dataDir.startsWith('/') ? '/' : '\\'}http-token`
   return [`  dashboard    ${dashboard.url} (token ${dashboard.token ?? `in ${where}`})`]
 }

@@ -43,6 +43,12 @@ worker.onerror = ({ message }) =>
   end(`The peer in this tab has failed: ${message ?? 'it could not be loaded'}. Reload the page to restart it.`)
 
 document.addEventListener('visibilitychange', () => post({ keep: true }))
+const invitationHash = location.hash
+addEventListener('hashchange', () => {
+  // A link to a place in the page, such as the skip link, must not replace the invitation. Any other change is a new invitation.
+  if (document.getElementById(location.hash.slice(1)) === null) location.reload()
+  else history.replaceState(null, '', invitationHash)
+})
 void begin()
 
 export async function read(path: string): Promise<unknown> {
@@ -68,7 +74,8 @@ export async function command(name: string, body: { readonly peer?: string } = {
 }
 
 async function begin(): Promise<void> {
-  const invitation = decodeURIComponent(location.hash.slice(1))
+  // A copied link may end in a stop or a shell's %, or have escaped white space. An invitation has none of these.
+  const invitation = invitationHash.replace(/%[\da-f]{2}|[^\w-]/gi, '')
   if (invitation === '') {
     end('This link has lost its end: take the whole one that the daemon printed, from http to the last letter.')
     return

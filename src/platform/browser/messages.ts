@@ -36,7 +36,7 @@ export type FromPeer =
   | LinkSignal
   /** The peer has joined the run. */
   | { readonly joined: true }
-  /** The peer could not join or has left. The string is the reason. */
+  /** The peer could not join. The string is the reason. */
   | { readonly ended: string }
   | { readonly answer: number; readonly value?: unknown; readonly error?: string }
   /** One message of a dashboard stream. */

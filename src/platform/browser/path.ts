@@ -6,3 +6,6 @@ const DIGITS = 32
 export function tabPath(run: string): string {
   return `/swarm/${run.slice(0, DIGITS)}`
 }
+
+/** Between that path and a peer's id, this asks the daemon whether it has banned that peer. The answer is `true` or `false`. */
+export const BAN_QUERY = '?banned='

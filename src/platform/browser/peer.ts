@@ -12,7 +12,7 @@ import { createLearner } from '../../learn/learner.ts'
 import { actorAlone } from '../../learn/networks/actor-alone.ts'
 import { createNetwork } from '../../network/host.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
-import type { Observed } from '../../observe/dashboard/source.ts'
+import type { Ending, Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { exchangesOf } from '../../peer/gossip/exchange-graph.ts'
 import { joinRun } from '../../peer/joining/join.ts'
@@ -40,6 +40,7 @@ import { tabClock } from './clock.ts'
 import { resumeInTab } from './comeback.ts'
 import { createTabLinks } from './lines.ts'
 import type { Beginning, FromPeer, LinkResult, LinkSignal, ToPeer } from './messages.ts'
+import { BAN_QUERY, tabPath } from './path.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
@@ -49,6 +50,11 @@ import { TimeShare } from './time-share.ts'
 
 /** The folder of a tab's checkpoints, named as in a daemon's data folder. */
 const CHECKPOINTS = 'checkpoints'
+
+/** A banned tab only sees its connection close, so it asks the daemon that served its page this often, in milliseconds. */
+const BAN_CHECK_MS = 3_000
+
+const BANNED = 'The peer that invited this tab has banned it, so it no longer trains.'
 
 function everyTick(tick: () => void): () => void {
   const timer = setInterval(tick, STALL_TICK_MS)
@@ -118,6 +124,11 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     withEnvironment: (own, { environment }) => loadEnvironment(environment.id).then(() => own),
   }
   await network.start(signal)
+  const isBanned = () =>
+    fetch(`${tabPath(invited.run)}${BAN_QUERY}${network.id}`)
+      .then(async (response) => (await response.json()) === true)
+      .catch(() => false)
+  if (await isBanned()) return network.stop().then(() => tell({ ended: BANNED }))
   const kept = (await storage.list(CHECKPOINTS)).length > 0
   const back = kept ? await resumeInTab(invited, settings, ports, signal, warn) : null
   const giveUp = (error: unknown) => reportFailedJoin(network, error, null).then(() => Promise.reject(error))
@@ -132,24 +143,33 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     // A tab does not hold the run's secret, with which peers prove that they can be trusted. It only forwards other peers' proofs.
     credential: { secret: null, name: null },
     adopted,
-    onIdentityTaken: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
+    onIdentityTaken: () => void leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
     emit,
   })
   const startedAtMs = clock.now()
   let keeper: Keeper | null = null
-  const leave = (reason: string) => {
-    void keeper?.saveLast().then((unsaved) => {
-      if (unsaved !== null)
-        emit({ event: 'warning', code: 'checkpoint_failed', message: `No last checkpoint could be written. ${unsaved.reason}` })
-    })
-    void Promise.all([keeper?.end(true), peer.stop()]).then(() => network.stop())
-    tell({ ended: reason })
+  let ending: Ending | null = null
+  /** The learner is only paused, so that its policy can still be saved. */
+  const leave = async (message: string, hasFailed = false) => {
+    if (ending !== null) return
+    ending = { hasFailed, message }
+    clearInterval(banCheck)
+    await peer.training.pause().catch(() => undefined)
+    const unsaved = await keeper?.saveLast()
+    if (unsaved) warn('checkpoint_failed', `No last checkpoint could be written. ${unsaved.reason}`)
+    await Promise.all([keeper?.end(true), peer.stop()])
+    await network.stop()
   }
-  run.learner.failed.catch((error: unknown) => leave(messageOf(error)))
+  const banCheck = setInterval(async () => {
+    const hasInviter = network.peers().some(({ id }) => invited.addresses.some((address) => address.endsWith(id)))
+    if (!hasInviter && (await isBanned())) void leave(BANNED)
+  }, BAN_CHECK_MS)
+  run.learner.failed.catch((error: unknown) => leave(messageOf(error), true))
   const manifest = requireOwn(run.manifest)
   const status = (): PeerStatus => peerStatus(peer, ports, clock.now() - startedAtMs)
   const observed: Observed = {
     status,
+    ending: () => ending,
     statistics: () => run.learner.progress().statistics,
     learnerCpuMs: () => null,
     facts: {

@@ -30,7 +30,7 @@ export async function openStorage(folder: string): Promise<Storage> {
   const read = async (name: string) => ((await settled(files('readonly').get(inside(name)))) as Uint8Array | undefined) ?? null
   return {
     read,
-    write: (name, bytes) => change((store) => store.put(bytes.slice(), inside(name))),
+    write: (name, bytes) => change((store) => store.put(joined([bytes].flat()), inside(name))),
     append: (name, bytes) =>
       change((store) => {
         const before: IDBRequest<Uint8Array | undefined> = store.get(inside(name))

@@ -31,7 +31,20 @@ import { replaceWhole } from './system/whole-file.ts'
 import { pipeName } from './system/windows.ts'
 
 export type ControlCommand =
-  'status' | 'stop' | 'pause' | 'resume' | 'invite' | 'meet' | 'peers' | 'ban' | 'unban' | 'checkpoint' | 'policies' | 'ports' | 'ledger'
+  | 'status'
+  | 'stop'
+  | 'pause'
+  | 'resume'
+  | 'invite'
+  | 'meet'
+  | 'peers'
+  | 'ban'
+  | 'unban'
+  | 'checkpoint'
+  | 'policies'
+  | 'ports'
+  | 'dashboard'
+  | 'ledger'
 
 /** A request with its command and arguments, not yet validated. */
 export type ControlRequest = Readonly<Record<string, unknown>>

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Page } from 'playwright-core'
 import { GONE_CHECKS, LOOK_MS, MOST_PATIENT_CHECKS } from '../../../src/network/links/limits.ts'
 import type { PeerEvent } from '../../../src/observe/events.ts'
+import { askDaemon } from '../../../src/platform/node/control.ts'
 import { type Browser, launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { TestDaemon } from '../../support/daemon.ts'
 import { mixesOf, statusWhere } from '../../support/tab.ts'
@@ -87,7 +88,7 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
       for (const end of ends) await end()
     })
 
-    test('a second tab is a second peer, one that was closed goes on when it is opened again, with the processor time that it may take, and leaving is told', async () => {
+    test('a second tab is a second peer, one that was closed goes on when it is opened again, with the processor time that it may take, and leaving or a ban ends its training', async () => {
       const open = async () => {
         const page = await browser.context.newPage()
         page.setDefaultTimeout(WAIT_MS)
@@ -114,13 +115,31 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
       await second.page.locator('#ask-dialog button[value=ok]').click()
       await second.page.locator('#notice').filter({ hasText: 'You have left the swarm; reload the page to come back.' }).waitFor()
       await daemon.event('peer', START_MS, ({ id, state }) => id === second.status.peer && state === 'left')
-      await again.page.close()
+      const stopped = await statusWhere(second.page, ({ paused }) => paused)
+      await statusWhere(again.page, (status) => status.steps > again.status.steps + 2_000)
+      assert.equal((await statusWhere(second.page, () => true)).steps, stopped.steps, 'a tab that has left trains no more')
+      assert.equal(await second.page.textContent('#state'), 'finished')
+
+      await again.page.locator('.skip').dispatchEvent('click')
+      await again.page.waitForFunction((link) => location.href === link, browsers)
+      await askDaemon(daemon.dataDir, 'ban', { peer: again.status.peer, why: '', seconds: null })
+      const isTold = () => again.page.locator('#notice').filter({ hasText: 'has banned it' }).waitFor()
+      await isTold()
+      await statusWhere(again.page, ({ paused }) => paused)
+      await again.page.reload()
+      await isTold()
+      await Promise.all([again.page.close(), second.page.close()])
     })
 
-    test('a link without its end is told on the page', async () => {
-      const page = await browser.context.newPage()
+    test('a link without its end is told on the page, and the whole one then joins, also with a stray last character', async () => {
+      const own = await launchBrowser()
+      ends.push(() => own.close())
+      const page = await own.context.newPage()
       await page.goto(browsers.split('#')[0]!)
       await page.locator('#notice').filter({ hasText: 'This link has lost its end' }).waitFor()
+      await page.goto(`${browsers}%`)
+      await page.waitForSelector('#state.learning', { timeout: WAIT_MS })
+      await page.close()
     })
 
     test('the port for browsers answers nobody who does not know the run', async () => {

@@ -37,11 +37,18 @@ test('two tabs that open at once are two peers, and go on averaging without a da
   assert.ok(later.peers.some(({ id, state }) => id === other && state === 'alive'))
 })
 
-test('a tab fetches the physics of LunarLander when its run needs it', { skip: skipWithoutBrowser }, async (t) => {
+test('a tab fetches the physics of LunarLander when its run needs it, and resumes after a reload', {
+  skip: skipWithoutBrowser,
+}, async (t) => {
   const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--env', 'LunarLander-v3'], { stepsPerSecond: 500 })
   const [{ browsers }, browser] = await Promise.all([daemon.event('listening', START_MS), launchBrowser()])
   t.after(() => browser.close())
   const page = await browser.context.newPage()
   await page.goto(browsers!)
-  assert.equal((await statusWhere(page, ({ steps }) => steps > 0)).environment, 'LunarLander-v3')
+  const { environment, peer } = await statusWhere(page, ({ steps }) => steps > 0)
+  assert.equal(environment, 'LunarLander-v3')
+  await page.waitForSelector('#events li.checkpoint')
+  await page.reload()
+  await page.waitForSelector('#state.learning')
+  assert.equal((await statusWhere(page, () => true)).peer, peer)
 })

@@ -4,7 +4,7 @@
  */
 import { byId, element } from '../../charts/elements.js'
 import { ownStyle } from '../../charts/lines.js'
-import { card, Plot } from '../../charts/plot.js'
+import { card, Plot, tableOf } from '../../charts/plot.js'
 import { EVALUATION, infoPanels, LARGE, SPEED, SUCCESS_RATE, TRAINING } from '../../charts/titles.js'
 import { peerLabel, peerLook } from './names.js'
 import { Returns } from './returns.js'
@@ -206,16 +206,14 @@ export class Curves {
 
   /** @param {readonly Of[]} sources @returns {Table} */
   #table(sources) {
-    const time = this.#axis === 'time'
-    const points = time ? this.#points : this.#points.filter(({ steps }, i) => steps !== this.#points[i - 1]?.steps)
-    const series = sources.map((of) => points.map((point, i) => finite(of(point, points[i - 1]))))
-    return [points.map((point) => (time ? point.seconds : point.steps)), ...series.map(smooth)]
+    const lines = sources.map((of) =>
+      this.#points.flatMap((point, i) => {
+        const value = of(point, this.#points[i - 1])
+        return typeof value === 'number' && Number.isFinite(value) ? [/** @type {const} */ ([point.seconds, point.steps, value])] : []
+      }),
+    )
+    return tableOf(lines, this.#axis, smooth)
   }
-}
-
-/** @param {number | null | undefined} value */
-function finite(value) {
-  return typeof value === 'number' && Number.isFinite(value) ? value : null
 }
 
 /** An exponential mean over what came before, with as much weight at the start as later; 0 leaves the values as they are. @param {readonly (number | null)[]} values */

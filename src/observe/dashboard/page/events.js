@@ -43,11 +43,13 @@ export class Events {
   }
 
   /** @param {TimedEvent} timed */
-  #wanted({ event }) {
+  #wanted({ event, seconds }) {
     const name = event.event
     const fits =
       kind.value === '' ? name !== 'mix' : kind.value === 'warning' ? name === 'warning' || name === 'error' : name === kind.value
-    return fits && (text.value === '' || describe(event).toLowerCase().includes(text.value.toLowerCase()))
+    return (
+      fits && (text.value === '' || `${clock(seconds)} ${name} ${describe(event)}`.toLowerCase().includes(text.value.trim().toLowerCase()))
+    )
   }
 
   #show() {

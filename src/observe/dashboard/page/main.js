@@ -1,4 +1,4 @@
-/** The dashboard's entry point. It fetches the run's history once, and then updates the page from the daemon's stream of events. */
+/** The dashboard's entry point. It fetches the run's history once, and then draws the page again from each status that the daemon sends. */
 
 import { byId, element, write } from '../../charts/elements.js'
 import { compact, count, mean, percent } from '../../charts/numbers.js'
@@ -11,11 +11,15 @@ import { Events } from './events.js'
 import { learnPeers, peerLabel } from './names.js'
 import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
+import { currentReturn, present } from './present.js'
 import { Swarm } from './swarm.js'
-import { showWholeRun, stateOfOthers } from './whole-run.js'
+import { showLines, showWholeRun, stateOfOthers } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
+
+/** How long the answer to a button stays, in milliseconds. */
+const ANSWER_MS = 8_000
 
 const curves = new Curves()
 const events = new Events()
@@ -26,7 +30,10 @@ const table = new PeerTable(
 )
 /** @type {readonly string[]} */
 let commands = []
-let lastStanding = /** @type {LinkedStatus | null} */ (null)
+/** The last status, and when it came. @type {{ status: LinkedStatus, atMs: number } | null} */
+let news = null
+/** The answer to the last button that was pressed. */
+let answer = { text: '', untilMs: 0 }
 /** Consensus distances that learning bears. @type {{ target: number, danger: number } | undefined} */
 let bearable
 let lost = false
@@ -47,19 +54,19 @@ async function begin() {
     curves.start(points, returns, standing.peer)
     events.start(journal)
     curves.mark(journal)
-    show(standing)
+    hear(standing)
     showFacts('manifest', facts.manifest)
     showFacts('settings', facts.settings)
     showInvitation(open.invitation)
     policy.start(open.plays)
     if (open.board) new (await import('./board/board.js')).Board()
-    byId('notice').hidden = true
     for (const button of document.querySelectorAll('[data-command]')) {
       button.addEventListener('click', () => void press(/** @type {HTMLElement} */ (button).dataset.command ?? ''))
     }
-    follow('/api/stream', { points: (more) => curves.add(more), events: take, status: show }, connection)
+    follow('/api/stream', { points: (more) => curves.add(more), events: take, status: hear, lost: connection })
+    setInterval(() => news && performance.now() - news.atMs > 2_000 && show(), 1_000)
   } catch (error) {
-    notice(`This page cannot reach its daemon: ${message(error)} It tries again.`)
+    showLines('notice', [`This page cannot reach its daemon: ${message(error)} It tries again.`])
     setTimeout(() => void begin(), 2_000)
   }
 }
@@ -68,22 +75,35 @@ async function begin() {
 function take(list) {
   events.add(list)
   curves.mark(list)
-  for (const { event } of list) {
-    if (event.event === 'mix') swarm.mixed(event.with)
-    if (event.event === 'warning' || event.event === 'error') notice(event.message)
-    if (event.event === 'stopped') notice(`The daemon has stopped: ${event.reason}.`)
-  }
+  for (const { event } of list) if (event.event === 'mix') swarm.mixed(event.with)
 }
 
 /** @param {boolean} broken */
 function connection(broken) {
   lost = broken
-  showState()
+  show()
 }
 
-/** @param {LinkedStatus} standing */
-function show(standing) {
-  lastStanding = standing
+/** @param {LinkedStatus} status */
+function hear(status) {
+  // Another run, or another start of this one, has taken the address.
+  if (news !== null && status.openedAtUnixMs !== news.status.openedAtUnixMs) return location.reload()
+  news = { status, atMs: performance.now() }
+  show()
+}
+
+function show() {
+  if (news === null) return
+  const { status: standing, look, text } = present(news.status, (performance.now() - news.atMs) / 1_000, lost)
+  const { ending, alerts } = standing
+  write(byId('state'), text)
+  byId('state').className = `state ${look}`
+  const answered = performance.now() < answer.untilMs ? answer.text : ''
+  showLines('notice', [ending?.message ?? '', answered, ...alerts.map((alert) => alert.message)].filter(Boolean))
+  if (ending) {
+    byId('invite').hidden = true
+    policy.end()
+  }
   learnPeers(standing)
   const { name, algorithm, environment, peerName, run, opponent } = standing
   if (opponent !== undefined) write(byId('returns-about'), `Last 100 games of each peer against ${opponent}, half in each seat.`)
@@ -104,25 +124,27 @@ function show(standing) {
   curves.show(standing)
   if (standing.search !== undefined) void search?.show(standing.search)
   table.show(standing, commands.includes('ban'))
-  showState()
+  showButtons(standing)
 }
 
 /** @param {LinkedStatus} standing */
 function showFigures(standing) {
-  const { peers, trusts, consensusDistance } = standing
+  const { peer: self, peers, trusts, wholeRun, steps } = standing
   const alive = peers.filter((peer) => peer.state === 'alive')
-  const { wholeRun, steps, stepsPerSecond } = standing
+  const consensusDistance = alive.length === 0 ? null : standing.consensusDistance
+  // The total is the sum of the run's rows, so this peer's part of it must be its own row.
+  const stepsPerSecond = wholeRun?.peers.find(({ id }) => id === self)?.stepsPerSecond ?? null
   const totals = wholeRun ?? standing
   const trains = stateOfOthers(standing) === null
   const isShared = trains && totals.steps !== steps
   const figures = {
-    return: `${standing.returnBound ? { lower: '≥ ', upper: '≤ ' }[standing.returnBound] : ''}${mean(totals.returnMean ?? standing.returnMean)}`,
+    return: `${standing.returnBound ? { lower: '≥ ', upper: '≤ ' }[standing.returnBound] : ''}${mean(currentReturn(standing))}`,
     evaluation: mean(standing.summary?.source === 'evaluation' ? standing.summary.mean : curves.latest(EVALUATION)),
     success: percent(totals.successRate ?? standing.successRate ?? curves.latest(SUCCESS_RATE)),
     steps: compact(totals.steps),
     episodes: steps === 0 && !trains ? '' : `${count(standing.episodes)} episodes here`,
     'swarm-steps': isShared ? `this peer: ${compact(steps)} steps` : '',
-    rate: compact(totals.stepsPerSecond),
+    rate: compact(totals.stepsPerSecond ?? standing.stepsPerSecond),
     updates: trains ? `${count(standing.updates)} updates so far` : '',
     'swarm-rate': isShared && stepsPerSecond !== null ? `this peer: ${compact(stepsPerSecond)}/s` : '',
     peers: String(alive.length),
@@ -136,15 +158,12 @@ function showFigures(standing) {
     place.toggleAttribute('hidden', peers.length === 0 || standing.stopped === true)
 }
 
-function showState() {
-  const state = byId('state')
-  const [name, text] = lost ? ['lost', 'connection lost'] : lastStanding?.paused ? ['paused', 'paused'] : ['learning', doing(lastStanding)]
-  write(state, text)
-  state.className = `state ${text === 'failed' || text === 'frozen' ? 'lost' : name}`
+/** @param {LinkedStatus} standing */
+function showButtons({ paused, ending }) {
   for (const button of /** @type {NodeListOf<HTMLButtonElement>} */ (document.querySelectorAll('[data-command]'))) {
     const what = button.dataset.command ?? ''
-    const paused = lastStanding?.paused === true
-    const fits = what === 'pause' ? !paused : what === 'resume' ? paused : true
+    // A tab that has left can still save its policy.
+    const fits = ending ? what === 'export' : what === 'pause' ? !paused : what === 'resume' ? paused : true
     button.hidden = !fits || !commands.includes(what)
     button.disabled = lost
   }
@@ -160,22 +179,14 @@ function apart(distance) {
   return `they agree (target ${percent(bearable.target)})`
 }
 
-/** @param {LinkedStatus | null} standing */
-function doing(standing) {
-  const ofOthers = standing && stateOfOthers(standing)
-  if (ofOthers) return ofOthers
-  if (standing?.observing) return 'following, not learning'
-  return standing?.relayedOnly ? 'learning alone: reached only through a relay' : 'learning'
-}
-
 /** @param {string} name @param {Record<string, string>} [body] @param {string} [question] */
 async function press(name, body, question) {
   const asked = name === 'stop' ? 'Stop this peer? The other peers of the run continue.' : question
   try {
     if (asked !== undefined && !(await sure(asked))) return
-    await command(name, body)
+    if ((await command(name, body)) && name === 'checkpoint') say('The checkpoint is saved.')
   } catch (error) {
-    notice(message(error))
+    say(message(error))
   }
 }
 
@@ -194,7 +205,7 @@ function showInvitation(invitation) {
     ? `${paste}, on a machine that reaches this one:`
     : `${paste} of this machine; to let others in, start with ${lan}:`
   const code = /** @type {HTMLImageElement} */ (byId('invite-code'))
-  code.src = '/api/invitation.svg'
+  code.src = 'api/invitation.svg'
   code.hidden = false
   byId('invite-copy').addEventListener('click', async () => {
     await navigator.clipboard.writeText(invitation.line)
@@ -223,10 +234,9 @@ function flat(value, path) {
 }
 
 /** @param {string} text */
-function notice(text) {
-  const place = byId('notice')
-  place.textContent = text
-  place.hidden = false
+function say(text) {
+  answer = { text, untilMs: performance.now() + ANSWER_MS }
+  show()
 }
 
 /** @param {unknown} error */

@@ -46,8 +46,14 @@ export class Policy {
     this.#watch()
   }
 
+  /** Call when the peer has ended. */
+  end() {
+    card.hidden = true
+    this.#watch()
+  }
+
   #watch() {
-    const wanted = (this.#seen || this.#frame === null) && !document.hidden
+    const wanted = (this.#seen || this.#frame === null) && !document.hidden && !card.hidden
     if (wanted && this.#close === null) {
       this.#close = follow('/api/policy', {
         frame: (frame) => this.#take(frame),

@@ -13,8 +13,10 @@ export function peersOfRun({ wholeRun, peer }) {
 
 /** What the run is doing if this peer does not train, or null if it does. @param {LinkedStatus} standing */
 export function stateOfOthers(standing) {
-  const { stopped, observing, summary, launched } = standing
-  const states = peersOfRun(standing).flatMap(({ state, trusted }) => (trusted ? (state === 'paused' ? 'running' : state) : []))
+  const { stopped, observing, summary, launched, wholeRun } = standing
+  const states = (stopped ? (wholeRun?.peers ?? []) : peersOfRun(standing)).flatMap(({ state, trusted }) =>
+    trusted ? (state === 'paused' ? 'running' : state) : [],
+  )
   if (!stopped && !(observing && states.length > 0)) return null
   if (states.includes('running')) return observing && !stopped ? 'following, not learning' : 'training on other machines'
   if (states.includes('unknown') && (launched || !summary?.reason)) return 'unknown'
@@ -24,14 +26,17 @@ export function stateOfOthers(standing) {
 
 /** @param {LinkedStatus} standing */
 export function showWholeRun(standing) {
-  const { summary, wholeRun, peer, stopped } = standing
+  const { summary, wholeRun, peer, stopped, alerts } = standing
   const { seconds = 0, secondsLeft = null, stepsPerSecond = null, peers = [] } = wholeRun ?? {}
   byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true && stepsPerSecond === null)
   byId('tile-time').parentElement?.toggleAttribute('hidden', seconds === 0)
   write(byId('tile-time'), clock(seconds))
   write(byId('tile-left'), secondsLeft === null ? '' : `about ${clock(secondsLeft)} left`)
-  const warnings = peers.flatMap(({ id, warnings: own }) => own.map(({ message }) => `${peerLabel(id ?? '')}: ${message}.`))
-  byId('warnings').hidden = warnings.length === 0
+  const warnings = peers.flatMap(({ id, warnings: own }) =>
+    own.flatMap(({ code, message }) =>
+      id === peer && alerts.some((alert) => alert.code === code) ? [] : `${peerLabel(id ?? '')}: ${message}.`,
+    ),
+  )
   showLines('warnings', warnings)
   byId('summary').hidden = summary === undefined
   showLines('summary-lines', summary?.lines ?? [])
@@ -40,7 +45,8 @@ export function showWholeRun(standing) {
     write(byId('training-title'), `${HEADINGS.training} of one peer on a host`)
 }
 
-/** Unchanged text is not replaced, so that a selection stays. @param {string} id @param {readonly string[]} lines */
-function showLines(id, lines) {
+/** A place without lines is hidden. Unchanged text is not replaced, so that a selection stays. @param {string} id @param {readonly string[]} lines */
+export function showLines(id, lines) {
+  byId(id).hidden = lines.length === 0
   if (byId(id).textContent !== lines.join('')) byId(id).replaceChildren(...lines.map((line) => element('p', '', line)))
 }
