@@ -57,6 +57,9 @@ const AGENT = 'launch/host/agent'
 /** A CommonJS file that is loaded by its path, and only for TypeScript that Node cannot run. */
 export const TRANSLATOR = 'envs/loading/translator.cjs'
 
+/** What a browser loads for a large policy. It is one file, which needs nothing of Node. */
+const POLICY_KERNELS = 'policy-kernels'
+
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'
 
@@ -72,10 +75,10 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     outdir: lib,
     chunkNames: 'shared/[hash]',
   }
-  const { inputs } = (await bundled({ ...options, plugins: [tfjsApart] })).metafile
+  const { inputs } = (await bundled({ ...options, plugins: [keptApart] })).metafile
   const { outputFiles, metafile } = await bundled({
     ...options,
-    plugins: [tfjsApart, fewerChunks(inputs, Object.values(entryPoints))],
+    plugins: [keptApart, fewerChunks(inputs, Object.values(entryPoints))],
   })
   const [locator = ''] =
     Object.entries(metafile.outputs).find(([, { inputs }]) => Object.keys(inputs).some((path) => path.endsWith(LOCATOR))) ?? []
@@ -111,7 +114,16 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     plugins: [pureCatalogue],
   })
   write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)
-  const apart = [tfjs, agent, translator, bridge]
+  const kernels = await bundled({
+    entryPoints: [join(src, `${POLICY_KERNELS}.ts`)],
+    format: 'esm',
+    outdir: lib,
+    minify: true,
+    platform: 'browser',
+    target: 'es2022',
+    alias: { 'node:fs': join(src, 'platform/browser/substitutes/files.ts') },
+  })
+  const apart = [tfjs, agent, translator, bridge, kernels]
   for (const { path, text } of apart.flatMap((one) => one.outputFiles)) write(path, text)
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
@@ -127,15 +139,15 @@ function bundled(options: BuildOptions) {
     minifySyntax: true,
     minifyWhitespace: true,
     lineLimit: 200,
-    ...options,
-    bundle: true,
     platform: 'node',
     target: 'node24',
+    // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
+    alias: { gifenc: 'gifenc/dist/gifenc.js' },
+    ...options,
+    bundle: true,
     // Dawn is a native addon, which npm installs beside the package.
     external: ['webgpu'],
     mainFields: ['module', 'main'],
-    // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
-    alias: { gifenc: 'gifenc/dist/gifenc.js' },
     legalComments: 'none',
     metafile: true,
     write: false,
@@ -143,9 +155,10 @@ function bundled(options: BuildOptions) {
   })
 }
 
-const tfjsApart: Plugin = {
-  name: 'TensorFlow.js apart',
+const keptApart: Plugin = {
+  name: 'kept apart',
   setup({ onResolve }) {
+    onResolve({ filter: /\/policy-kernels\.ts$/ }, () => ({ path: `${LIB}/${POLICY_KERNELS}.js`, external: true }))
     onResolve({ filter: /^@tensorflow\/tfjs(-backend-wasm)?$/ }, () => ({ path: `${LIB}/${TFJS_FOLDER}/tfjs.cjs`, external: true }))
   },
 }

@@ -1,5 +1,5 @@
 /**
- * `grapevine-rl/policy` as Node resolves it. It is policy.ts, except that a large network acts on the kernels. In a bundle their files are
+ * `grapevine-rl/policy` as Node resolves it. It is policy.ts, except that a large network acts on wider kernels. In a bundle their files are
  * missing, and the policy acts in plain TypeScript.
  */
 import { usersPolicy } from './policies/forms/own-policy.ts'

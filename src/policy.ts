@@ -19,6 +19,7 @@
  */
 import { usersPolicy } from './policies/forms/own-policy.ts'
 import type { FormsChoice, Policy, PolicyOf } from './policies/forms/types.ts'
+import { needsKernels } from './policies/large-pass.ts'
 import { readPolicy, type Source } from './read-policy.ts'
 
 export type { ActOptions, FormsChoice, Policy, PolicyOf } from './policies/forms/types.ts'
@@ -34,5 +35,8 @@ export function loadPolicy<Env = unknown>(source: Source, choice?: FormsChoice):
 /** This signature lets `loadPolicy` be passed as a callback, as in `paths.map(loadPolicy)`. */
 export function loadPolicy(source: Source): Promise<Policy>
 export async function loadPolicy(source: Source, choice?: FormsChoice): Promise<Policy> {
-  return usersPolicy(await readPolicy(source), choice)
+  const file = await readPolicy(source)
+  // Where the kernels cannot be loaded or run, the policy acts in plain TypeScript.
+  const pass = needsKernels(file) ? import('./policy-kernels.ts').then(({ kernelPass }) => kernelPass(file)) : undefined
+  return usersPolicy(file, choice, await pass?.catch(() => undefined))
 }

@@ -151,6 +151,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
     'lib/observe/reports/report-page/page.css',
     'lib/observe/charts/plot.js',
     'lib/policy.js',
+    'lib/policy-kernels.js',
     'lib/policy.d.ts',
     'lib/engines/wasm/kernels/kernels-wide.wasm',
     ...(withoutNative ? [] : ['lib/engines/wasm/kernels/kernels-linux-x64.node']),

@@ -5,8 +5,6 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
 import { createEngine } from '../../../src/engines/create.ts'
 import { layout } from '../../../src/engines/layout/layout.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
@@ -21,6 +19,7 @@ import { sealTensors } from '../../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../../src/store/policy-file.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { someParameters } from '../../support/networks.ts'
+import { policyBundle } from '../../support/policy-bundle.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { make as makeTicTacToe, id as TIC_TAC_TOE } from '../../support/tic-tac-toe.ts'
 
@@ -77,8 +76,8 @@ test('it acts as the evaluation of the learner does: actor-critic, dueling, imag
   ]
   for (const file of cases) {
     const { id } = file.facts.environment
-    const { returns, lengths } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed: 5 })
-    const { sum, length } = play(await loadPolicy(bytesOf(file)), id, 5)
+    const { returns, lengths, seeds } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed: 5 })
+    const { sum, length } = play(await loadPolicy(bytesOf(file)), id, seeds[0]!)
     assert.equal(length, lengths[0], id)
     assert.ok(Math.abs(sum - returns[0]!) <= 1e-3 * Math.max(1, Math.abs(sum)), `${id}: ${sum} and ${returns[0]}`)
   }
@@ -190,22 +189,8 @@ test('a description that somebody wrote by hand is refused where it is malformed
   }
 })
 
-async function bundle(): Promise<string> {
-  const entry = fileURLToPath(new URL('../../../src/policy.ts', import.meta.url))
-  const { outputFiles } = await build({
-    entryPoints: [entry],
-    bundle: true,
-    minify: true,
-    format: 'esm',
-    platform: 'browser',
-    write: false,
-    logLevel: 'silent',
-  })
-  return outputFiles[0]!.text
-}
-
-test('the bundle for browsers is below 70 kB and needs nothing of Node', async () => {
-  const text = await bundle()
+test('what a browser loads for a small policy is below 70 kB and needs nothing of Node', async () => {
+  const text = (await policyBundle()).get('/policy.js')!
   assert.ok(text.length < 70_000, `${text.length} bytes`)
   assert.doesNotMatch(text, /from\s*["']node:|require\(/)
 })
@@ -213,14 +198,14 @@ test('the bundle for browsers is below 70 kB and needs nothing of Node', async (
 test('in Chromium it takes the same actions as here, and none that a mask forbids', { skip: skipWithoutBrowser }, async (context) => {
   const file = example('a2c', 'MinAtar/Breakout-v1')
   const bytes = bytesOf(file)
-  const text = await bundle()
+  const scripts = await policyBundle()
   registerEnv(TIC_TAC_TOE, { make: makeTicTacToe })
   const player = bytesOf(example('ppo', TIC_TAC_TOE))
   const server = createServer((request, response) => {
-    const script = request.url === '/policy.js'
+    const script = scripts.get(request.url!)
     response.setHeader('content-type', script ? 'text/javascript' : request.url === '/' ? 'text/html' : 'application/octet-stream')
     const file = request.url === '/player.safetensors' ? player : bytes
-    response.end(script ? text : request.url === '/' ? '<!doctype html><title>policy</title>' : file)
+    response.end(script ?? (request.url === '/' ? '<!doctype html><title>policy</title>' : file))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   context.after(() => server.close())
@@ -228,6 +213,18 @@ test('in Chromium it takes the same actions as here, and none that a mask forbid
   context.after(close)
   const page = await pages.newPage()
   await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
+  await page.evaluate(() => {
+    const { instantiate } = WebAssembly
+    const counting = async (bytes: Uint8Array<ArrayBuffer>, imports: WebAssembly.Imports) => {
+      const { module, instance } = await instantiate(bytes, imports)
+      const run = (...given: number[]) => {
+        document.title = 'on the kernels'
+        ;(instance.exports.run as (...given: number[]) => void)(...given)
+      }
+      return { module, instance: { exports: { ...instance.exports, run } } }
+    }
+    Object.assign(WebAssembly, { instantiate: counting })
+  })
   const observations = Array.from({ length: 20 }, (_, i) => Array.from({ length: 400 }, (_, k) => Number((k * 7 + i * 13) % 11 === 0)))
   const { action } = file.facts
   assert.ok(action.kind === 'discrete')
@@ -252,6 +249,7 @@ test('in Chromium it takes the same actions as here, and none that a mask forbid
   )
   assert.ok(there.every(([, , masked]) => actionMask[masked!] === 1) && there.some(([free]) => actionMask[free!] === 0))
   assert.ok(new Set(there.flat()).size > 1)
+  assert.equal(await page.title(), 'on the kernels', 'a convolution needs them, also on a page that is not isolated')
 
   const positions = positionsOfGames(await loadPolicy(player), 20)
   const moves = await page.evaluate(async (given) => {
