@@ -1,6 +1,6 @@
 /** Computes action distributions and values from the outputs of a policy's network. python/grapevine/_inside.py does the same in Python. */
 import type { ForwardPass } from '../learn/networks/forward.ts'
-import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
+import type { ActionStage, CriticUnits, PolicyFacts, ValueOffset } from '../ports/policy.ts'
 import { usageError } from '../util/errors.ts'
 import { exp, log, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
@@ -91,13 +91,13 @@ export function valueIn(seen: Seen): number {
   if (seen.facts.environment?.spaces?.criticOnly)
     throw usageError('This policy has no value, because it is the actor alone: its critic needs the keys in criticOnly.')
   const q = learnedQ(seen)
-  return inRewardUnits(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
+  return returnIn(seen, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
 }
 
 /** The Q values, in the units of the environment's rewards. Throws `usage` unless the policy is a DQN. */
 export function qValuesIn(seen: Seen): Float32Array {
   const q = learnedQ(seen)
-  if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen, value))
+  if (q !== null) return Float32Array.from(q, (value) => returnIn(seen, value))
   const message = `A policy of ${seen.facts.algorithm} has no Q value for each action, as DQN (apex) has; call value for its expected return.`
   throw usageError(message)
 }
@@ -125,19 +125,23 @@ function softValue({ facts, input, beyond, critics, output }: Seen): number {
   return Math.min(critics.output('q1')![0]!, critics.output('q2')![0]!)
 }
 
-/** The one place where the output of a critic becomes a return in the environment's units. */
-function inRewardUnits({ facts: { rewardScale, valueOffset }, observation }: Seen, learned: number): number {
+function returnIn({ facts, observation }: Seen, learned: number): number {
+  const { clock, flags } = facts.valueOffset ?? {}
+  const flagged = flags?.find(({ index }) => observation[index] === 1)?.steps
+  return inRewardUnits(facts, learned, flagged ?? (clock && (observation[clock.index]! - clock.start) / clock.tick))
+}
+
+/** The one place where the output of a critic becomes a return in the environment's units. `steps` of the episode have passed, if known. */
+export function inRewardUnits({ rewardScale, valueOffset }: CriticUnits, learned: number, steps?: number | null): number {
   if (rewardScale === null) throw usageError("This policy's file lacks the scale of its values; export it again.")
   // A forbidden action must keep its infinite Q value. The reward scale is 0 until returns have varied in training, and multiplying by it
   // would turn that value into NaN.
   if (!Number.isFinite(learned)) return learned
-  return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, observation) : 0)
+  return learned * (rewardScale ?? 1) + (valueOffset ? offsetAt(valueOffset, steps) : 0)
 }
 
-function offsetAt({ mean, centre, gamma, length, clock, flags }: ValueOffset, observation: ArrayLike<number>): number {
+function offsetAt({ mean, centre, gamma, length }: ValueOffset, steps?: number | null): number {
   if (centre === 0) return mean
-  const flagged = flags?.find(({ index }) => observation[index] === 1)?.steps
-  const steps = flagged ?? (clock && (observation[clock.index]! - clock.start) / clock.tick)
   // If the observation does not show the step, the critic cannot tell how many steps are left, so half an episode is assumed.
   const left = length === null ? null : length - (steps ?? (length - 1) / 2)
   if (gamma === 1) return mean + centre * (left ?? 0)

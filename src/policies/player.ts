@@ -10,19 +10,24 @@ import type { Picture } from '../envs/contract/picture.ts'
 import { drawSeed } from '../envs/contract/seeds.ts'
 import { sizeOf } from '../envs/contract/spaces.ts'
 import type { BoxSpace } from '../envs/contract/types.ts'
+import type { WrapperUse } from '../envs/wrappers/wrap.ts'
 import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
 import type { PlayedVector } from '../learn/evaluate/match.ts'
 import { softmax } from '../learn/maths/softmax.ts'
 import { isSquashed } from '../learn/networks/policy-head.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { PlayFrame } from '../ports/play.ts'
+import type { CriticUnits } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { exp, tanh } from '../util/maths.ts'
+import { inRewardUnits } from './inside.ts'
+import { criticUnitsOf } from './policy-facts.ts'
 
 export class Player {
   readonly #runner: EpisodeRunner
   readonly #random: Random
+  #units: CriticUnits = {}
   #version = 0
   #episode = 0
 
@@ -35,9 +40,10 @@ export class Player {
     this.#runner.reset(drawSeed(random))
   }
 
-  /** Sets the replica that plays from the next step on. */
-  load(replica: ActingReplica, version: number): void {
+  /** Sets the replica that plays from the next step on. Its `wrappers` tell in which units its critic has learned. */
+  load(replica: ActingReplica, version: number, wrappers: readonly WrapperUse[] = []): void {
     this.#runner.load(replica)
+    this.#units = criticUnitsOf(wrappers, replica.normalisers)
     this.#version = version
   }
 
@@ -92,10 +98,13 @@ export class Player {
     const size = (name: string) => network.outputs.find((output) => output.name === name)?.size ?? 0
     const first = (name: string) => network.output(name).subarray(0, size(name))
     const value = size('value') === 0 ? null : first('value')[0]!
+    const asReturn = (learned: number) => inRewardUnits(this.#units, learned, this.#runner.running.lengths[0])
     if (size('advantage') > 0) {
       const advantages = first('advantage')
       const mean = advantages.reduce((sum, advantage) => sum + advantage, 0) / advantages.length
-      const actionValues = Array.from(advantages, (advantage, choice) => (isAllowed(choice) ? (value ?? 0) + advantage - mean : null))
+      const actionValues = Array.from(advantages, (advantage, choice) =>
+        isAllowed(choice) ? asReturn((value ?? 0) + advantage - mean) : null,
+      )
       const best = Math.max(...actionValues.filter((each) => each !== null))
       return { probabilities: null, gaussian: null, value: best, actionValues }
     }
@@ -107,7 +116,7 @@ export class Player {
       ...several,
       probabilities: logits.length === 0 ? null : (several.choices ?? [logits.length]).flatMap((n) => softmax(logits.splice(0, n))),
       gaussian: size('mean') === 0 ? null : this.#gaussian(first('mean'), first('logStd')),
-      value,
+      value: value === null ? null : asReturn(value),
       actionValues: null,
     }
   }

@@ -29,7 +29,7 @@ import { readValueOptions } from '../envs/wrappers/values/wrapper.ts'
 import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
-import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
+import type { ActionStage, CriticUnits, ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
 
 export interface TrainedReplica {
@@ -58,7 +58,6 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const observe: ObservationStage[] = []
   const act: ActionStage[] = []
   const kept = normalisersByWrapper(wrappers, normalisers)
-  let units: Pick<PolicyFacts, 'rewardScale' | 'valueOffset'> = {}
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
     if (wrapper.id === 'normaliseObservations') observe.push(...normalisations(wrapper, inner.observationSpace, kept[i]![0], names))
@@ -70,8 +69,6 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     if (wrapper.id === 'lastAction') observe.push({ kind: 'lastAction', ...actionRowOf(inner.actionSpace, wrapper.options) })
     if (wrapper.id === 'image') observe.push({ kind: 'image', ...imageOf(inner.observationSpace, wrapper.options).scale })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
-    if (wrapper.id === 'normaliseRewards') units = { rewardScale: deviation(wrapper, kept[i]![0]) }
-    if (wrapper.id === 'normaliseValues') units = valueFacts(kept[i]!, readValueOptions(wrapper.options))
     if (wrapper.id === 'clipAction' || wrapper.id === 'boundAction' || 'reach' in wrapper.options) act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }
@@ -93,7 +90,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
     action: actionFacts(actionSpace, act, replica.network.heads.some(({ name }) => name === 'logStd') && !replica.network.own),
-    ...units,
+    ...criticUnitsOf(wrappers, normalisers),
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
     ...(storedSpaces && { spaces: storedSpaces }),
@@ -104,6 +101,15 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     steps: replica.steps,
     returnMean: replica.returnMean,
   }
+}
+
+export function criticUnitsOf(wrappers: readonly WrapperUse[], normalisers: readonly Normaliser[]): CriticUnits {
+  const at = wrappers.findLastIndex(({ id }) => id === 'normaliseRewards' || id === 'normaliseValues')
+  if (at < 0) return {}
+  const [wrapper, kept] = [wrappers[at]!, normalisersByWrapper(wrappers, normalisers)[at]!]
+  return wrapper.id === 'normaliseValues'
+    ? valueFacts(kept, readValueOptions(wrapper.options))
+    : { rewardScale: deviation(wrapper, kept[0]) }
 }
 
 function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrappers: readonly WrapperUse[], input: readonly number[]) {

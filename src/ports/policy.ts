@@ -22,6 +22,9 @@ export interface ValueOffset {
   readonly flags?: readonly { readonly index: number; readonly steps: number }[]
 }
 
+/** What turns the output of a critic into a return. */
+export type CriticUnits = Pick<PolicyFacts, 'rewardScale' | 'valueOffset'>
+
 /** Element `index` of a flattened observation is `start` + t * `tick` after t steps of an episode. */
 export interface EpisodeClock {
   readonly index: number

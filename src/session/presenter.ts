@@ -41,7 +41,7 @@ export interface TextOptions {
   /** The peers that the daemon launches. */
   readonly launched?: () => readonly HostRow[]
   /** The lines to print when the daemon is ready. */
-  readonly greeting: (status: PeerStatus) => readonly string[]
+  readonly greeting: (status: PeerStatus, publicTabLink: string | undefined) => readonly string[]
   /** The text after the `solved` message, which says what happens next. */
   readonly afterwards: string
 }
@@ -152,9 +152,9 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
       else awaitReturn(leftMs - FIRST_RETURN_POLL_MS)
     })
   }
-  const greet = () => {
+  const greet = (publicTabLink: string | undefined) => {
     const status = options.status()
-    if (status !== null) for (const line of options.greeting(status)) print(`${line}\n`)
+    if (status !== null) for (const line of options.greeting(status, publicTabLink)) print(`${line}\n`)
     showProgressLater()
   }
   /** Stops updating the live line, and leaves its last version on the screen. */
@@ -193,7 +193,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           if (!io.out.isTerminal && !options.quiet) last = { ...event, steadyStepsPerSecond: options.status()?.steadyStepsPerSecond }
           break
         case 'listening':
-          if (!options.quiet) greet()
+          if (!options.quiet) greet(event.browsers)
           break
         case 'peer':
           if (event.state === 'alive' && mayGetName(event.id)) arrivals.set(event, clock.after(NAME_WAIT_MS, showArrivals))

@@ -67,7 +67,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
         program: options.program,
         status: () => statusOf(daemon),
         launched: () => daemon.rows ?? [],
-        greeting: (status) =>
+        greeting: (status, publicTabLink) =>
           greeting({
             ...options,
             ...status,
@@ -77,8 +77,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             isExposed: !(daemon.settings ?? settings).listen.every(isLoopback),
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
-            // The link for browsers contains a private swarm's key, so it is printed only on a terminal.
-            tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,
+            // Only a terminal is shown the link with a private swarm's key.
+            tabLink: (io.out.isTerminal ? daemon.tabLink : publicTabLink) ?? null,
             // The dashboard's token is printed only to a terminal, because a log file would keep the token.
             dashboard: daemon.dashboard === null ? null : { ...daemon.dashboard, token: io.out.isTerminal ? daemon.dashboard.token : null },
           }),

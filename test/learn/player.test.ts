@@ -66,3 +66,22 @@ test('a value-based policy shows what each choice is worth and takes the best', 
   assert.equal(value, Math.max(...known))
   player.dispose()
 })
+
+test("values are shown in the environment's units, not in those in which the critic has learned", async () => {
+  const wrappers = [{ id: 'normaliseRewards', options: { epsilon: 0 } }]
+  // Returns with a standard deviation of 7.
+  const normalisers = [{ count: 10, mean: Float64Array.of(0), m2: Float64Array.of(490) }]
+  for (const build of [actorCriticNetwork, duelingNetwork]) {
+    const [learned, shown] = [await playerOf('CartPole-v1', build), await playerOf('CartPole-v1', build)]
+    const { observationSpace, actionSpace } = makeVectorEnv('CartPole-v1', 1)
+    shown.load({ parameters: initialParameters(build(plan, observationSpace, actionSpace), 3), normalisers }, 7, wrappers)
+    const [raw, scaled] = [learned, shown]
+      .map((player) => player.step())
+      .map(({ value, actionValues }) => [value, ...(actionValues ?? [])] as number[])
+    assert.notEqual(raw![0], 0)
+    assertClose(
+      scaled!,
+      raw!.map((value) => 7 * value),
+    )
+  }
+})

@@ -101,7 +101,7 @@ test('runs with other names or budgets, and one that was cut short, get lines of
   const named = (name: string, steps = 1) => ({ name, label: name, settings: { until: { steps } } })
   assert.deepEqual(labels(named('baseline'), named('short a2c')), ['baseline', 'short a2c'])
   assert.deepEqual(labels(named('try 1', 40), named('try 2', 10)), ['try 1', 'try 2'])
-  assert.deepEqual(labels(named('try 1'), named('try 2')), ['walk (2 seeds)'])
+  assert.deepEqual(labels(named('try 1'), named('try 2')), ['try (2 seeds)'])
   assert.deepEqual(labels({}, {}, stopped!), ['walk (2 seeds)', 'run 2'])
 })
 

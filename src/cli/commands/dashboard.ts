@@ -29,7 +29,7 @@ export const addDashboard: AddCommand = (program, { io }) => {
     try {
       const view = await viewRun(resolve(folder), folder, io, leaving.signal)
       const own = (await askDaemon(resolve(folder), 'dashboard').catch(() => null)) as Dashboard | null
-      const dashboard = await serveDashboard(view, { host: '127.0.0.1', port: 0 }, own?.token ?? newToken(), true)
+      const dashboard = await serveDashboard(view, { host: '127.0.0.1', port: 0 }, newToken(), true)
       const { url } = dashboard
       const ofPeer = own === null ? '' : `The running peer has its own page, with buttons, at ${own.url}\n`
       const text = `The dashboard of ${folder} is at ${url} until Ctrl-C.\n${ofPeer}`

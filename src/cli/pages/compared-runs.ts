@@ -39,14 +39,15 @@ export function arranged(
   const reports = [...given]
   const [settings, rankings, notes]: [Setting[], ShownRanking[], string[]] = [[], [], []]
   const placed = new Set<number>()
+  let later = 0
   for (const { title, entries: all, indexOf } of comparisons) {
     if (!all.some((entry) => indexOf(entry) >= 0)) continue
     // A finished run that was not named counts as missing, so a part of a comparison cannot win where the whole would not.
     const entries = all.map((entry) => (indexOf(entry) < 0 ? { ...entry, result: undefined } : entry))
-    const shown = shownRuns(entries, settings.length)
-    const suffix = rankings.length === 0 ? '' : ` (${plural(rankings.length, 'comparison')} earlier)`
-    rankings.push(...shown.rankings.map((ranking) => ({ ...ranking, title: `${ranking.title} (${title})` })))
-    for (const { label, look, runs } of shown.sides) {
+    const shown = shownRuns(entries)
+    const suffix = later === 0 ? '' : ` (${plural(later, 'comparison')} earlier)`
+    later++
+    const looks = shown.sides.map(({ label, runs }) => {
       const present = runs.filter((entry) => indexOf(entry) >= 0)
       for (const entry of present.filter((one) => !placed.has(indexOf(one)))) {
         const [at, score] = [indexOf(entry), entry.result?.score]
@@ -59,8 +60,17 @@ export function arranged(
         placed.add(at)
         if (!score) notes.push(`${reports[at].label} has ${entry.failure ? 'failed' : 'not finished'}, so it is neither drawn nor counted.`)
       }
-      settings.push({ label: label + suffix, look, runs: present.flatMap((entry) => (entry.result ? reports[indexOf(entry)]! : [])) })
-    }
+      const finished = present.flatMap((entry) => (entry.result ? reports[indexOf(entry)]! : []))
+      // Comparisons share the runs that they have in common, which are drawn once.
+      const drawn = finished.length > 0 && settings.find((setting) => finished.every((run) => setting.runs.includes(run)))
+      return drawn ? drawn.look : settings.push({ label: label + suffix, look: settings.length, runs: finished }) - 1
+    })
+    for (const { rows, ...ranking } of shown.rankings)
+      rankings.push({
+        ...ranking,
+        title: `${ranking.title} (${title})${suffix}`,
+        rows: rows.map((row) => ({ ...row, look: looks[row.look]! })),
+      })
   }
   const hasPoints = (report: RunReport) => curveRows(report).length > 0
   // A file has no record, which its own note says.

@@ -123,7 +123,7 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
       ({ record, steps }) => (record?.peers.all.length ? overSwarmSteps(record)([Infinity, steps, 0])[1] : null),
       compact,
     ),
-    ...figures('Time', ({ record }) => record?.seconds ?? null, duration),
+    ...figures('Time', ({ wholeRun, record }) => wholeRun?.seconds || (record?.seconds ?? null), duration),
     ...figures('Other peers', ({ record }) => record?.lastStatus?.peersKnown || null, count),
     ...figures('Warnings', warnings, count),
     [

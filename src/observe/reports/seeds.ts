@@ -64,9 +64,8 @@ export function bySetting(reports: readonly LabelledReport[]): Setting[] {
   const choices = groups.map((runs, i) => {
     const { name, label, title } = runs[0]!
     if (runs.length === 1) return [(CELL_FOLDER.test(label) && varied[i]) || null, label, `${label}, seed ${seedOf(runs[0]!)}`]
-    return [runs.every((run) => run.name === name) ? name : null, varied[i]!, title].map((text) =>
-      text ? `${text} (${runs.length} seeds)` : null,
-    )
+    const shared = runs.every((run) => run.name === name) ? name : name?.replace(/[\s_.-]*\d+/g, '')
+    return [shared, varied[i]!, title].map((text) => (text ? `${text} (${runs.length} seeds)` : null))
   })
   return groups.map((runs, i) => ({ runs, look: i, label: uniqueLabel(choices, i) ?? `${runs[0]!.label} and ${runs.length - 1} more` }))
 }

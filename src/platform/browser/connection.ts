@@ -93,10 +93,13 @@ function asked(message: (number: number) => ToPeer): Promise<unknown> {
 }
 
 function end(reason: string): void {
+  joined.promise.catch(() => undefined)
+  joined.reject(new Error(reason))
   const notice = document.getElementById('notice')!
   notice.textContent = reason
   notice.hidden = false
   document.getElementById('state')!.textContent = 'not taking part'
+  for (const id of ['run-line', 'invite']) document.getElementById(id)!.hidden = true
 }
 
 /** Acquires a slot number (see places.ts), which this tab holds until it is closed. */

@@ -36,7 +36,7 @@ export function playInTab(
     for (let loadedAtMs = Number.NEGATIVE_INFINITY; !ending.signal.aborted; await clock.sleep(PLAY_STEP_MS, ending.signal)) {
       if (clock.now() - loadedAtMs >= PLAY_REPLICA_MS) {
         const { version, ...rest } = await replica()
-        player.load(rest, version)
+        player.load(rest, version, settings.wrappers)
         loadedAtMs = clock.now()
       }
       show('frame', { ...player.step(), ...names })

@@ -106,8 +106,9 @@ function doubts({ label }: RankedSetting, others: readonly RankedSetting[]): str
   ]
 }
 
-function seedsAdvice({ label, behind }: RankedSetting): string {
+function seedsAdvice({ label, behind, runs, seeds }: RankedSetting): string {
   if (behind === null) return `  ${label}, which has finished none of the same seeds.`
+  if (runs.length < seeds) return `  ${label}, which has finished only ${runs.length} of its ${seeds} runs.`
   if (behind.seedsNeeded === null) return `  ${label}, which may be just as good: even ${MOST_ADVISED_SEEDS} seeds would not show this gap.`
   return `  ${label}, for which ${flag('seeds', behind.seedsNeeded)} would show a gap of this size.`
 }
@@ -157,9 +158,9 @@ export interface ShownRuns {
   readonly panels: readonly Panel[]
 }
 
-export function shownRuns(entries: readonly Entry[], firstLook = 0): ShownRuns {
+export function shownRuns(entries: readonly Entry[]): ShownRuns {
   const rankings = rankingsOf(entries)
-  let look = firstLook
+  let look = 0
   const shown = bySituation(entries).map((runsOfAll, i) => {
     const [{ situation, settings }, valuesOf] = [rankings[i]!, valuesAmong(runsOfAll)]
     const sides = bySetting(runsOfAll).map((runs) => {

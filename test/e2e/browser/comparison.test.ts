@@ -111,4 +111,11 @@ test('every view of a comparison shows its winner, with the same figures and col
   )
   assert.match((await page.textContent('.missing'))!, /^ppo, gamma 0\.9, seed 1 has not finished, so it is neither drawn nor counted/)
   assert.doesNotMatch((await page.textContent('.large .names'))!, /gamma 0\.9|seed\d/)
+
+  // The first comparison in another order has the same runs, which must not be drawn twice.
+  const names = await page.locator('.large .names').first().locator('.mark').count()
+  await project.start(command.replace('1e-9,0.003', '0.003,1e-9')).ended
+  await project.start('report compare-runs --out r.html').ended
+  await page.reload()
+  assert.equal(await page.locator('.large .names').first().locator('.mark').count(), names)
 })

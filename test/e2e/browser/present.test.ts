@@ -43,7 +43,8 @@ describe('the dashboard', { skip: skipWithoutBrowser }, () => {
     await command.until('its address', (said) => said.endsWith('\n'))
     command.child.kill('SIGINT')
     const found = JSON.parse((await command.ended).said)
-    assert.deepEqual([found.peerUrl, new URL(found.url).pathname], [url, `/${token}/`])
+    assert.equal(found.peerUrl, url)
+    assert.ok(!found.url.includes(token), 'a page without buttons does not give away the token of the buttons')
 
     const page = await opened(context, url.slice(0, -1))
     const checkpoints = join(daemon.dataDir, 'checkpoints')

@@ -114,6 +114,11 @@ test('a failed run is a row with its reason, and keeps its setting from winning'
   assert.match(text, /There is no winner, because only 3 of the 4 runs of sac have finished\./)
 })
 
+test('a rival whose runs have not finished is not said to need more seeds', () => {
+  const entries = entriesOf({ algo: 'ppo,sac', seeds: 3 }, (algo, seed) => (algo === 'ppo' ? 9 + seed : seed > 1 ? 'failed' : 0))
+  assert.match(rankingsText(rankingsOf(entries)), /sac, which has finished only \d of its 3 runs\./)
+})
+
 test('the values of users stay text in the CSV file and the picture', () => {
   const entries = entriesOf({ seeds: 1, vary: ['env.name==SUM(1),<script>'] }, (name) => (name === '<script>' ? -2 : '@cmd'))
   assert.equal(

@@ -129,11 +129,12 @@ function show() {
 
 /** @param {LinkedStatus} standing */
 function showFigures(standing) {
-  const { peer: self, peers, trusts, wholeRun, steps } = standing
+  const { peer: self, peers, trusts, wholeRun } = standing
   const alive = peers.filter((peer) => peer.state === 'alive')
   const consensusDistance = alive.length === 0 ? null : standing.consensusDistance
   // The total is the sum of the run's rows, so this peer's part of it must be its own row.
-  const stepsPerSecond = wholeRun?.peers.find(({ id }) => id === self)?.stepsPerSecond ?? null
+  const own = wholeRun?.peers.find(({ id }) => id === self)
+  const [steps, stepsPerSecond] = [own?.steps ?? standing.steps, own?.stepsPerSecond ?? null]
   const totals = wholeRun ?? standing
   const trains = stateOfOthers(standing) === null
   const isShared = trains && totals.steps !== steps

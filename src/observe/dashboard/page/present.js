@@ -1,5 +1,5 @@
 /** What the page says of the peer and its run now, as a function of the last status and its age. Pure functions only. */
-import { peersOfRun, stateOfOthers } from './whole-run.js'
+import { stateOfOthers } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
@@ -17,6 +17,7 @@ export function present(status, ageSeconds, isLost) {
   if (isLost || ageSeconds > SILENT_SECONDS)
     return { status: atRest(status, 'unknown'), look: 'lost', text: isLost ? 'connection lost' : `no news for ${Math.round(ageSeconds)} s` }
   if (status.paused && !status.stopped) return { status, look: 'paused', text: 'paused' }
+  if (!status.stopped && status.alerts.some(isWaiting)) return { status, look: 'paused', text: 'waiting for its environment' }
   const own = status.observing
     ? 'following, not learning'
     : status.relayedOnly
@@ -30,23 +31,30 @@ export function present(status, ageSeconds, isLost) {
   }
 }
 
+/** @param {{ code: string }} warning */
+function isWaiting({ code }) {
+  return code === 'environment_away'
+}
+
 /** The status without what only a running peer can know. @param {LinkedStatus} status @param {'failed' | 'finished' | 'unknown'} own */
 function atRest(status, own) {
   const { wholeRun, peer, stopped } = status
   const peers = (wholeRun?.peers ?? []).map((one) => {
     const isPresent = one.state === 'running' || one.state === 'paused'
-    return { ...one, stepsPerSecond: null, state: one.id === peer && !stopped ? own : isPresent ? 'unknown' : one.state }
+    const warnings = one.warnings.filter((warning) => !isWaiting(warning))
+    return { ...one, warnings, stepsPerSecond: null, state: one.id === peer && !stopped ? own : isPresent ? 'unknown' : one.state }
   })
+  const alerts = status.alerts.filter((alert) => !isWaiting(alert))
   const resting = wholeRun && { wholeRun: { ...wholeRun, peers, stepsPerSecond: null, secondsLeft: null } }
-  return /** @type {LinkedStatus} */ ({ ...status, ...resting, stopped: true, stepsPerSecond: null })
+  return /** @type {LinkedStatus} */ ({ ...status, ...resting, alerts, stopped: true, stepsPerSecond: null })
 }
 
 /**
- * The mean return of the run's trusted peers. Once none of them trains, a guest that still does shows its own.
+ * The mean return of the run's trusted peers. A guest, whose return is no part of that, shows its own while it trains.
  * @param {LinkedStatus} status
  */
 export function currentReturn(status) {
-  const { wholeRun, returnMean, stopped } = status
-  const hasTrusted = peersOfRun(status).some(({ trusted, state }) => trusted && (state === 'running' || state === 'paused'))
-  return (stopped || hasTrusted ? wholeRun?.returnMean : returnMean) ?? returnMean ?? wholeRun?.returnMean
+  const { wholeRun, returnMean, stopped, peer } = status
+  const isGuest = wholeRun?.peers.find(({ id }) => id === peer)?.trusted === false
+  return (isGuest && !stopped ? returnMean : wholeRun?.returnMean) ?? returnMean ?? wholeRun?.returnMean
 }

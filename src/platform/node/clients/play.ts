@@ -27,7 +27,7 @@ export async function calls(progress: Int32Array, settings: LearnerSettings) {
   const featureImportance = new FeatureImportance(settings, engine)
   return {
     load(replica: Pick<Replica, 'parameters' | 'normalisers'>, version: number): void {
-      player.load(replica, version)
+      player.load(replica, version, settings.wrappers)
       featureImportance.replica = replica
     },
     step(): PlayFrame {
