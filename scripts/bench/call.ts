@@ -1,6 +1,6 @@
 /**
  * The seconds of a whole call with the built package: Python's `train` on four robots and the README's corridor, split into before, in
- * and after training, and the README's two corridor programs from start to exit. The task `Ctrl-C` interrupts Swimmer halfway, and
+ * and after training, and the README's two corridor programs from start to exit. `Id`, `File` and `Lambda` are Swimmer in those forms. The task `Ctrl-C` interrupts Swimmer halfway, and
  * takes the seconds until the call returns with its verdict.
  * It needs idle cores, and Gymnasium with MuJoCo.
  */
@@ -33,6 +33,8 @@ export const study: Study<Run<'env' | 'steps' | 'python'>> = {
     ...Object.fromEntries(
       ['Swimmer-v5', 'Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'Ctrl-C', 'train.ts', 'train.py'].map((env) => [env, { env }]),
     ),
+    // Swimmer-v5 is given as an instance.
+    ...Object.fromEntries(['Id', 'File', 'Lambda'].map((form) => [form, { env: form }])),
   },
   seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },

@@ -12,8 +12,10 @@ import { cpSync, existsSync, mkdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
+import { allocateBuffers } from '../../src/envs/contract/buffers.ts'
 import type * as Library from '../../src/index.ts'
 import { scratchFolder } from '../../test/support/scratch.ts'
+import { secondsInChromium } from './interfaces/chromium.ts'
 import { Largest } from './interfaces/largest.ts'
 import { type Call, type Row, rowOf } from './interfaces/rows.ts'
 import { useBuiltPackage } from './python/package.ts'
@@ -25,8 +27,18 @@ interface Bench {
   /** Where the programs run. */
   readonly folder: string
   readonly only: RegExp
-  readonly rows: readonly Row[]
+  readonly rows: Row[]
   add(name: string, ours: Call, peer: string, theirs: Call | number): Promise<void>
+}
+
+const pixels = (height: number, width: number) => Uint8Array.from({ length: height * width * 3 }, (_, i) => (i * 31) % 256)
+const OBSERVATIONS = {
+  vector: new Float32Array(13).fill(0.3),
+  Dict: { goal: new Float32Array(3), load: new Float32Array(10), mode: 2 },
+  image: pixels(60, 80),
+  GRU: new Float32Array(13).fill(0.3),
+  'camera of 72 x 96': { camera: pixels(72, 96), joints: new Float32Array(8) },
+  'camera of 240 x 320': { camera: pixels(240, 320), joints: new Float32Array(8) },
 }
 
 const PYTHON = join(import.meta.dirname, 'interfaces/calls.py')
@@ -42,7 +54,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const printed = execFileSync('python3', [PYTHON, `${values.only}|predict.* 1 row|load_policy`], { cwd: folder, encoding: 'utf8' })
   const rows: Row[] = printed.split('\n').flatMap((line) => (line.startsWith('{"name"') ? JSON.parse(line) : []))
   const add: Bench['add'] = async (name, ...sides) => void (only.test(name) && rows.push(await rowOf(name, ...sides)))
-  for (const part of [library, commands, controls]) await part({ launcher, folder, only, rows, add })
+  for (const part of [library, browser, host, commands, controls]) await part({ launcher, folder, only, rows, add })
   const ratio = ({ ours, theirs }: Row) => ours / theirs
   const cells = rows
     .filter(({ name }) => only.test(name))
@@ -60,10 +72,7 @@ async function library({ launcher, folder, rows, add, only }: Bench): Promise<vo
   const imported = (name: string) => import(pathToFileURL(join(dirname(launcher), `../${name}.js`)).href)
   const [whole, small]: (typeof Library)[] = [await imported('index'), await imported('policy-node')]
   const ofPeer = (name: string) => rows.find((row) => row.name === name)?.theirs ?? Number.NaN
-  for (const kind of ['vector', 'Dict', 'image', 'GRU']) {
-    const image = Uint8Array.from({ length: 60 * 80 * 3 }, (_, i) => (i * 31) % 256)
-    const parts = { goal: new Float32Array(3), load: new Float32Array(10), mode: 2 }
-    const observation = kind === 'Dict' ? parts : kind === 'image' ? image : new Float32Array(13).fill(0.3)
+  for (const [kind, observation] of Object.entries(OBSERVATIONS)) {
     for (const [from, { loadPolicy }] of [['grapevine-rl', whole!] as const, ['grapevine-rl/policy', small!] as const]) {
       const load = () => loadPolicy(join(folder, `${kind}.safetensors`))
       await add(`loadPolicy of ${from}, ${kind}`, load, 'onnxruntime', ofPeer(`Python load_policy, ${kind}`))
@@ -90,6 +99,38 @@ async function library({ launcher, folder, rows, add, only }: Bench): Promise<vo
     const simulated = (peers: number) => async () =>
       (await (await simulate({ env: Largest, nodes: peers, totalSteps: 2_048 * nodes, seed: 1 })).policy.evaluate({ episodes: 10 })).mean
     await add(`simulate, ${nodes} peers`, simulated(nodes), 'one peer with all steps', simulated(1))
+  }
+}
+
+async function browser({ launcher, folder, rows, only }: Bench): Promise<void> {
+  for (const [kind, observation] of Object.entries(OBSERVATIONS)) {
+    const name = `act in Chromium, ${kind}`
+    if (!/image|camera/.test(kind) || !only.test(name)) continue
+    const ours = await secondsInChromium(join(dirname(launcher), '..'), join(folder, `${kind}.safetensors`), observation)
+    rows.push({
+      name,
+      ours,
+      peer: 'onnxruntime',
+      theirs: rows.find((row) => row.name === `Python predict, ${kind}, 1 row`)!.theirs,
+      note: '',
+    })
+  }
+}
+
+/** A step of a Python environment from TypeScript, which goes through the host of all environments. */
+async function host({ launcher, add, only }: Bench): Promise<void> {
+  const { makeVectorEnv }: typeof Library = await import(pathToFileURL(join(dirname(launcher), '../index.js')).href)
+  for (const count of [1, 8, 256]) {
+    const name = `a step of Python's CartPole from TypeScript, a vector of ${count}`
+    if (!only.test(name)) continue
+    const made = `v = gymnasium.make_vec("CartPole-v1", ${count}, "sync"); v.reset(); a = v.action_space.sample() * 0`
+    const timed = `import gymnasium, timeit; ${made}; print(min(timeit.repeat(lambda: v.step(a), number=200, repeat=3)) / 200)`
+    const theirs = Number(execFileSync('python3', ['-c', timed], { encoding: 'utf8' }))
+    const [vector, actions] = [makeVectorEnv('gym:CartPole-v1', count), new Int32Array(count)]
+    const buffers = allocateBuffers(vector)
+    vector.reset(1, buffers.observations)
+    await add(name, () => void vector.step(actions, buffers), 'SyncVectorEnv', theirs)
+    vector.close()
   }
 }
 

@@ -17,7 +17,7 @@ import gymnasium as gym
 import numpy as np
 import onnxruntime
 from gymnasium.vector.utils import concatenate, create_empty_array
-from kinds import KINDS
+from kinds import KINDS, Robot
 
 # A short call is repeated for this many seconds in each turn.
 TURN_S = 0.1
@@ -84,17 +84,23 @@ def gap(ours, theirs):
 
 def trained(kind, steps):
     env, keywords = KINDS[kind]
+    return trained_on(env, steps, **keywords)
+
+
+def trained_on(env, steps, **keywords):
     with tempfile.TemporaryDirectory() as folder:
         return grapevine.train(env, steps, seed=1, data_dir=folder, verbose=False, **keywords)
 
 
-def sb3_return(kind, steps, callback=None):
-    from stable_baselines3 import PPO
+def sb3_return(env, steps, callback=None, replays=False):
+    from stable_baselines3 import DQN, PPO
     from stable_baselines3.common.evaluation import evaluate_policy
     from stable_baselines3.common.monitor import Monitor
 
-    env = Monitor(KINDS[kind][0]())
-    model = PPO({"Dict": "MultiInputPolicy", "image": "CnnPolicy"}.get(kind, "MlpPolicy"), env, n_steps=min(steps, 2048), seed=1)
+    env = Monitor(env())
+    shape = env.observation_space.shape
+    policy = "MultiInputPolicy" if shape is None else "CnnPolicy" if len(shape) == 3 else "MlpPolicy"
+    model = DQN(policy, env, buffer_size=steps, seed=1) if replays else PPO(policy, env, n_steps=min(steps, 2048), seed=1)
     return evaluate_policy(model.learn(steps, callback=callback), env, 10)[0]
 
 
@@ -119,26 +125,65 @@ def acting(kind):
         row(f"Python evaluate, {kind}, {count:,} episodes", evaluate, "onnxruntime loop", partial(onnx_episodes, kind, count), returns)
 
 
-def training(kind, steps):
+def training(kind, steps, env, **keywords):
     if wanted(name := f"Python train, {kind}, {steps:,} steps"):
         # PyTorch's import and first call do not count, and it gets all cores too.
         import torch
 
         torch.set_num_threads(os.process_cpu_count())
-        sb3_return("vector", 64)
-        row(name, lambda: trained(kind, steps).summary.mean, "Stable-Baselines3", partial(sb3_return, kind, steps), returns)
+        sb3_return(KINDS["vector"][0], 64)
+        theirs = partial(sb3_return, env, steps, replays="algo" in keywords)
+        row(name, lambda: trained_on(env, steps, **keywords).summary.mean, "Stable-Baselines3", theirs, returns)
+
+
+def camera(height, width):
+    kind, env = f"camera of {height} x {width}", partial(Robot, height, width)
+    training(kind, 512, env)
+    if wanted(name := f"Python train with critic_only, {kind}, 2,048 steps"):
+        sides = [partial(lambda keys: trained_on(env, 2_048, **keys).summary.mean, keys) for keys in ({"critic_only": ["state"]}, {})]
+        row(name, sides[0], "the same without it", sides[1], returns)
+    if not Path(f"{kind}.onnx").exists():
+        policy = trained_on(env, 512, critic_only=["state"])
+        for name, keywords in {".safetensors": {}, " flat.onnx": {}, ".onnx": {"inputs": "named"}}.items():
+            policy.save(kind + name, **keywords)
+    load = partial(grapevine.load_policy, f"{kind}.safetensors")
+    row(f"Python load_policy, {kind}", load, "onnxruntime", partial(session_of, kind))
+    policy, space = load(), env().observation_space
+    saves = [partial(policy.save, "saved.onnx", **keywords) for keywords in ({"inputs": "named"}, {})]
+    row(f"Python save as ONNX with named inputs, {kind}", saves[0], "with the flat input", saves[1])
+    space.seed(1)
+    for rows in (1, 100):
+        size, several = f"{kind}, {rows} {'row' if rows == 1 else 'rows'}", [space.sample() for _ in range(rows)]
+        batch = concatenate(space, several, create_empty_array(space, rows))
+        named, flat = (first_step(name, rows, batch) for name in (kind, f"{kind} flat"))
+        predict = partial(policy.predict, several[0] if rows == 1 else batch, None, deterministic=True)
+        row(f"Python predict, {size}", predict, "onnxruntime", named, gap)
+        row(f"ONNX with named inputs, {size}", named, "with the flat input", flat)
+
+
+def first_step(kind, rows, batch):
+    """A call of the model with all its outputs. Whatever input is no part of `batch` is zeros."""
+    session = session_of(kind)
+    about = json.loads(session.get_modelmeta().custom_metadata_map["grapevine"])
+    zeros = {one["name"]: np.zeros((rows, *one["shape"]), one["dtype"]) for one in about["inputs"] + about["state"]}
+    outputs = ["action", *(one["next"] for one in about["state"])]
+    return partial(session.run, outputs, {name: batch.get(name, values) for name, values in zeros.items()})
 
 
 def loop_as_peer(steps):
     import grapevine.sb3
 
     with tempfile.TemporaryDirectory() as folder:
-        return sb3_return("vector", steps, grapevine.sb3.Swarm(data_dir=folder))
+        return sb3_return(KINDS["vector"][0], steps, grapevine.sb3.Swarm(data_dir=folder))
 
 
-for each in KINDS:
+for each, (made, settings) in KINDS.items():
     acting(each)
     for length in (512, 5_120) if each == "image" else (2_048, 20_480):
-        training(each, length)
+        training(each, length, made, **settings)
+camera(72, 96)
+camera(240, 320)
+for length in (500, 5_000):
+    training("DQN, which replays images", length, KINDS["image"][0], algo="dqn")
 for length in (2_048, 20_480):
-    row(f"a training loop as a peer, {length:,} steps", partial(loop_as_peer, length), "the loop alone", partial(sb3_return, "vector", length), returns)
+    row(f"a training loop as a peer, {length:,} steps", partial(loop_as_peer, length), "the loop alone", partial(sb3_return, KINDS["vector"][0], length), returns)

@@ -49,5 +49,20 @@ class Image(Vector):
         return image
 
 
+class Robot(Vector):
+    """A camera, which shows what pays, beside joints and a state that only the simulator knows."""
+
+    def __init__(self, height, width):
+        camera = spaces.Box(0, 255, (height, width, 3), np.uint8)
+        self.observation_space = spaces.Dict(camera=camera, joints=spaces.Box(-1, 1, (8,)), state=spaces.Box(-1, 1, (5,)))
+        self.images = np.full((5, height, width, 3), 30, np.uint8)
+        for band, image in enumerate(self.images):
+            image[band * height // 5 :][: height // 5] = 220
+
+    def observe(self):
+        values = self.values[self.steps]
+        return {"camera": self.images[values[:5].argmax()].copy(), "joints": values[5:], "state": values[:5]}
+
+
 #: Each kind's environment, and its keywords for `train`.
 KINDS = {"vector": (Vector, {}), "Dict": (Parts, {}), "image": (Image, {}), "GRU": (Vector, {"memory": 48})}

@@ -28,6 +28,8 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   readonly suffixes?: readonly (readonly string[])[]
   /** A script that the creator runs in the place of `grapevine`. */
   readonly launcher?: string
+  /** The program that runs `launcher`. The default is Node. */
+  readonly interpreter?: string
   /** A script that the others run, in the place of the one in the printed command. */
   readonly joiner?: string
   /** With false, each peer trains from its own start, and does not wait for the others. */
@@ -43,7 +45,7 @@ export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daem
   const start = (...command: string[]) =>
     new Daemon([...(prefixes[started] ?? []), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${waits ? peers - 1 : 0}`])
   const words = wordsOf({ env, seed: String(seed), ...flags })
-  const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
+  const all: [Daemon, ...Daemon[]] = [start(run.interpreter ?? process.execPath, launcher, 'start', ...words)]
   try {
     const printed = (await all[0].joinCommand()).replace(/(?<= join )\S+/, (token) => run.address ?? token)
     const command = run.joiner ? printed.replace(/^.*? join /, `"${process.execPath}" "${run.joiner}" join `) : printed

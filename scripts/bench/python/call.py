@@ -7,9 +7,16 @@ import sys
 import threading
 import time
 from pathlib import Path
+from typing import Any
 
 import grapevine
 import gymnasium
+
+SWIMMERS: dict[str, Any] = {
+    "Id": "Swimmer-v5",
+    "File": str(Path(__file__).parents[1] / "tasks/swimmer.py"),
+    "Lambda": lambda: gymnasium.make("Swimmer-v5"),
+}
 
 
 def readme_corridor() -> object:
@@ -27,8 +34,13 @@ def interrupted(steps: int, seed: int) -> dict[str, float]:
             pressed.append(time.monotonic())
             threading.Timer(0.01, os.kill, (os.getpid(), signal.SIGINT)).start()
 
-    summary = grapevine.train(gymnasium.make("Swimmer-v5"), steps, seed=seed, verbose=False, callback=press).summary
-    return {"seconds": time.monotonic() - pressed[0], "judged": float(summary.random_mean is not None)}
+    summary = grapevine.train(
+        gymnasium.make("Swimmer-v5"), steps, seed=seed, verbose=False, callback=press
+    ).summary
+    return {
+        "seconds": time.monotonic() - pressed[0],
+        "judged": float(summary.random_mean is not None),
+    }
 
 
 def main(name: str, steps: int, seed: int) -> dict[str, float]:
@@ -36,15 +48,40 @@ def main(name: str, steps: int, seed: int) -> dict[str, float]:
     if name == "Ctrl-C":
         return interrupted(steps, seed)
     reports: list[tuple[float, int]] = []
-    env = readme_corridor() if name == "Corridor" else gymnasium.make(name)
+    env = (
+        readme_corridor()
+        if name == "Corridor"
+        else SWIMMERS.get(name) or gymnasium.make(name)
+    )
     began = time.monotonic()
-    policy = grapevine.train(env, steps, seed=seed, verbose=False, callback=lambda now: reports.append((time.monotonic(), now.steps)))
+    policy = grapevine.train(
+        env,
+        steps,
+        seed=seed,
+        verbose=False,
+        callback=lambda now: reports.append((time.monotonic(), now.steps)),
+    )
     ended, summary = time.monotonic(), policy.summary
-    (first_at, first), *_, (last_at, last) = [report for report in reports if 0 < report[1] < steps]
+    (first_at, first), *_, (last_at, last) = [
+        report for report in reports if 0 < report[1] < steps
+    ]
     step_seconds = (last_at - first_at) / (last - first)
-    before, after = first_at - first * step_seconds - began, ended - last_at - (summary.steps - last) * step_seconds
-    times = {"seconds": ended - began, "before": before, "after": after, "outside": before + after}
-    return {**times, "training": 1 - (before + after) / (ended - began), "learned": float(summary.learned is True), "return": summary.mean}
+    before, after = (
+        first_at - first * step_seconds - began,
+        ended - last_at - (summary.steps - last) * step_seconds,
+    )
+    times = {
+        "seconds": ended - began,
+        "before": before,
+        "after": after,
+        "outside": before + after,
+    }
+    return {
+        **times,
+        "training": 1 - (before + after) / (ended - began),
+        "learned": float(summary.learned is True),
+        "return": summary.mean,
+    }
 
 
 if __name__ == "__main__":

@@ -76,8 +76,8 @@ test('it acts as the evaluation of the learner does: actor-critic, dueling, imag
   ]
   for (const file of cases) {
     const { id } = file.facts.environment
-    const { returns, lengths, seeds } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed: 5 })
-    const { sum, length } = play(await loadPolicy(bytesOf(file)), id, seeds[0]!)
+    const { returns, lengths, episodes } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed: 5 })
+    const { sum, length } = play(await loadPolicy(bytesOf(file)), id, episodes[0]!.seed!)
     assert.equal(length, lengths[0], id)
     assert.ok(Math.abs(sum - returns[0]!) <= 1e-3 * Math.max(1, Math.abs(sum)), `${id}: ${sum} and ${returns[0]}`)
   }
