@@ -373,6 +373,11 @@ export interface VectorEnvironment {
    */
   ignore?(flags: Uint8Array | null): void
   /**
+   * From now on, a reset deals its consecutive seeds to the workers in turn, so that a caller who needs only the first few episodes keeps
+   * all workers busy. Returns each instance's place in that order.
+   */
+  interleaveSeeds?(): readonly number[]
+  /**
    * Hands this vector's workers to a new vector of `count` environments, which the caller must reset. Closing the old vector then does
    * nothing. Returns undefined, and changes nothing, if the workers cannot step that number of environments.
    */

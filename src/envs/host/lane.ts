@@ -26,6 +26,8 @@ export class Lane implements Place {
   readonly count: number
   readonly firstInstance: number
   readonly heard = new Heard()
+  /** Each instance's place among the consecutive seeds of a reset. Null if they follow `firstInstance`. */
+  seedPlaces: readonly number[] | null = null
   channel: Channel
   patience = new Patience()
   /** Whether a step has begun and was not completed yet. */

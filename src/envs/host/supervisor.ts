@@ -90,7 +90,7 @@ class Supervisor implements Keeper {
     const requests = lanes.map((lane): Reset | null => {
       const own = this.#flagsOf(lane, (row) => flags?.[lane.first + row] ?? 1)
       if (!own.includes(1)) return null
-      const seeds = seed === null ? null : Array.from(own, (_, i) => instanceSeed(seed + lane.firstInstance + i))
+      const seeds = seed === null ? null : Array.from(own, (_, i) => instanceSeed(seed + (lane.seedPlaces?.[i] ?? lane.firstInstance + i)))
       return { flags: flags === null && !own.includes(0) ? null : own, seeds }
     })
     try {

@@ -99,6 +99,15 @@ export class HostedVector implements VectorEnvironment {
     this.#ignored = flags
   }
 
+  interleaveSeeds(): readonly number[] {
+    const sizes = this.#lanes.map((_, i) => this.#instancesOf(i))
+    return this.#lanes.flatMap((lane, at) => {
+      const placeOf = (i: number): number => sumOf(sizes.map((size, other) => Math.min(size, other < at ? i + 1 : i)))
+      lane.seedPlaces = Array.from({ length: sizes[at]! }, (_, i) => placeOf(i))
+      return lane.seedPlaces
+    })
+  }
+
   readonly resized = (count: number): VectorEnvironment | undefined => {
     if (!this.#ownsChannels || !this.#keeper.isOpen) return undefined
     const { all } = this.#keeper.channels

@@ -1,6 +1,6 @@
 /**
  * The building blocks of vector environment wrappers. A wrapper states what it changes, and `overlay` passes the rest through, including
- * saved state. Only `lanes`, `hasAnswer`, `resized` and `goalInfo` are not passed on.
+ * saved state. Only `lanes`, `hasAnswer`, `interleaveSeeds`, `resized` and `goalInfo` are not passed on.
  */
 
 import { joined } from '../../util/bytes.ts'

@@ -27,5 +27,8 @@ export function evaluationEnvironments(
       ? workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, machine!.environments) / workers))
       : (rows ?? withAllAgents(instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm)), environment))
   const options = { ...evaluationOptions(settings), ...(workers > 1 && sourceOf(environment.id).inPython && { processes: workers }) }
-  return playedVector(settings, evaluatedInstances(environment, options, { copies, workers, rule, wrappers, ...inLearner }))
+  const instances = evaluatedInstances(environment, options, { copies, workers, rule, wrappers, ...inLearner })
+  // Most rounds of a comparison have fewer episodes than there are copies.
+  const seedPlaces = workers > 1 && !instances.sharesSeed ? instances.interleaveSeeds?.() : undefined
+  return { ...playedVector(settings, instances), seedPlaces }
 }

@@ -27,6 +27,8 @@ import { Tracer } from './traces.ts'
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
 export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rests' | 'faults' | 'sharesSeed'> {
+  /** Each copy's place among the consecutive seeds of a reset, unless they are in order. */
+  readonly seedPlaces?: readonly number[] | undefined
   /** Set for a game. */
   readonly match?: Match
   /** Set unless the environment is a game. */

@@ -149,7 +149,7 @@ export class Rounds {
     // In order only the first copy plays, and goes on by itself unless it rests.
     const [players, each] = order === 'in order' ? [1, runner.environment.rests ? 1 : episodes] : [copies.count, 1]
     this.#turns = Array.from({ length: copies.count }, (_, copy) => {
-      const episode = Math.min(dealt + copy, episodes)
+      const episode = Math.min(dealt + (runner.environment.seedPlaces?.[copy] ?? copy), episodes)
       const end = copy < players ? Math.min(episode + each, episodes) : episode
       return { episode, end, start: 0, path: 0, earned: 0, doubtful: null }
     })

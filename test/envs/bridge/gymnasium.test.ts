@@ -6,7 +6,10 @@ import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
+import { evaluatorFor } from '../../../src/learn/evaluate/replica-evaluation.ts'
+import { initialParameters } from '../../../src/learn/networks/initialise.ts'
 import { seededRandom } from '../../../src/util/random.ts'
+import { machineOf, settingsOfFlags } from '../../support/machine.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { buffers, children, command, imports, isAlive, remaining, withoutGymnasium } from './support.ts'
 
@@ -43,6 +46,40 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
       before.close()
       assert.deepEqual([play(), children()], [expected, workers])
     }
+  })
+
+  test('with interleaved seeds, the first episodes of a reset are spread over all workers', (context) => {
+    const env = makeVectorEnv('gym:CartPole-v1', 5, { processes: 2 })
+    context.after(() => env.close())
+    const starts = () => {
+      const { observations } = buffers(5, 4)
+      env.reset(5, observations)
+      return [0, 1, 2, 3, 4].map((row) => [...observations.subarray(4 * row, 4 * row + 4)])
+    }
+    const [inOrder, places] = [starts(), env.interleaveSeeds!()]
+    assert.deepEqual(places, [0, 2, 1, 3, 4])
+    assert.deepEqual(
+      starts(),
+      places.map((place) => inOrder[place]),
+    )
+  })
+
+  test("a run's evaluation in two workers plays the same episodes as in one, half of them in each", async () => {
+    const settings = settingsOfFlags({ env: 'gym:CartPole-v1' })
+    const replica = { parameters: initialParameters(settings.network, 1), normalisers: [] }
+    const played = []
+    for (const workers of [1, 2]) {
+      const machine = machineOf({ workers, environments: 8, step: { stepMs: 1, cpuMs: 1, workerBytes: 0 } })
+      const evaluator = await evaluatorFor({ ...settings, machine, deterministic: false })
+      played.push(evaluator.evaluate(replica, { episodes: 4, deterministic: false, seed: 3 }).episodes)
+      evaluator.dispose()
+    }
+    const [alone, spread] = played.map((episodes) => episodes.map(({ seed, start, value }) => ({ seed, start, value })))
+    assert.deepEqual(spread, alone)
+    assert.deepEqual(
+      played[1]!.map(({ copy }) => copy),
+      [0, 4, 1, 5],
+    )
   })
 
   test('an environment that draws nothing says why there is no picture', (context) => {
