@@ -28,12 +28,13 @@ interface CostRun extends DaemonRun, Run<'steps'> {
   readonly isPinned?: true
 }
 
-const SWIMMERS = { env: 'gym:Swimmer-v5', peers: 2, steps: 200_000, isPinned: true } as const
+const SWIMMERS = { env: 'gym:Swimmer-v5', peers: 2, steps: 120_000, isPinned: true } as const
 
 export const study: Study<CostRun> = {
   setup: { peers: 8, steps: 4_000_000, flags: { cooperation: 'gossip' } },
   tasks: {
     Id: SWIMMERS,
+    Stock: { ...SWIMMERS, env: inCheckout('scripts/bench/tasks/stock.py'), steps: 400_000 },
     File: { ...SWIMMERS, env: inCheckout('scripts/bench/tasks/swimmer.py') },
     Lambda: { ...SWIMMERS, interpreter: 'python3', launcher: inCheckout('scripts/bench/python/peer.py') },
     Arm: { env: inCheckout('scripts/bench/tasks/arm.ts') },

@@ -61,10 +61,10 @@ def feed_of(kind, observations):
     return {"observation": np.array(rows, np.float32)} | ({"memory": np.zeros((len(rows), 48), np.float32)} if kind == "GRU" else {})
 
 
-def onnx_episodes(kind, episodes):
+def onnx_episodes(kind, seeds):
     session, env, returns = session_of(kind), KINDS[kind][0](), []
-    for episode in range(episodes):
-        observation, total, is_over, state = env.reset(seed=1 + episode)[0], 0, False, {}
+    for seed in seeds:
+        observation, total, is_over, state = env.reset(seed=seed)[0], 0, False, {}
         while not is_over:
             action, *memory = session.run(["action", "next_memory"] if kind == "GRU" else ["action"], feed_of(kind, [observation]) | state)
             state = {"memory": memory[0]} if memory else {}
@@ -75,7 +75,7 @@ def onnx_episodes(kind, episodes):
 
 
 def returns(ours, theirs):
-    return f"returns {ours:.3g}, {theirs:.3g}"
+    return "no episode has ended" if None in (ours, theirs) else f"returns {ours:.3g}, {theirs:.3g}"
 
 
 def gap(ours, theirs):
@@ -121,8 +121,10 @@ def acting(kind):
             predict = partial(policy.predict, given, None, deterministic=True)
             row(name, predict, "onnxruntime", partial(session.run, ["action"], feed_of(kind, several)), gap)
     for count in (10, 100) if kind != "vector" else (10, 100, 1_000):
-        evaluate = partial(lambda count: policy.evaluate(count, True, seed=1, env=env).mean, count)
-        row(f"Python evaluate, {kind}, {count:,} episodes", evaluate, "onnxruntime loop", partial(onnx_episodes, kind, count), returns)
+        if wanted(name := f"Python evaluate, {kind}, {count:,} episodes"):
+            evaluate = partial(policy.evaluate, count, True, seed=1, env=env)
+            loop = partial(onnx_episodes, kind, evaluate().seeds)
+            row(name, evaluate, "onnxruntime loop", loop, lambda ours, theirs: returns(ours.mean, theirs))
 
 
 def training(kind, steps, env, **keywords):
@@ -136,14 +138,14 @@ def training(kind, steps, env, **keywords):
         row(name, lambda: trained_on(env, steps, **keywords).summary.mean, "Stable-Baselines3", theirs, returns)
 
 
-def camera(height, width):
+def camera(height, width, steps):
     kind, env = f"camera of {height} x {width}", partial(Robot, height, width)
-    training(kind, 512, env)
-    if wanted(name := f"Python train with critic_only, {kind}, 2,048 steps"):
-        sides = [partial(lambda keys: trained_on(env, 2_048, **keys).summary.mean, keys) for keys in ({"critic_only": ["state"]}, {})]
+    training(kind, steps, env)
+    if wanted(name := f"Python train with critic_only, {kind}, {steps:,} steps"):
+        sides = [partial(lambda keys: trained_on(env, steps, **keys).summary.mean, keys) for keys in ({"critic_only": ["state"]}, {})]
         row(name, sides[0], "the same without it", sides[1], returns)
     if not Path(f"{kind}.onnx").exists():
-        policy = trained_on(env, 512, critic_only=["state"])
+        policy = trained_on(env, 128, critic_only=["state"])
         for name, keywords in {".safetensors": {}, " flat.onnx": {}, ".onnx": {"inputs": "named"}}.items():
             policy.save(kind + name, **keywords)
     load = partial(grapevine.load_policy, f"{kind}.safetensors")
@@ -181,9 +183,9 @@ for each, (made, settings) in KINDS.items():
     acting(each)
     for length in (512, 5_120) if each == "image" else (2_048, 20_480):
         training(each, length, made, **settings)
-camera(72, 96)
-camera(240, 320)
-for length in (500, 5_000):
+camera(72, 96, 2_048)
+camera(240, 320, 128)
+for length in (250, 2_500):
     training("DQN, which replays images", length, KINDS["image"][0], algo="dqn")
 for length in (2_048, 20_480):
     row(f"a training loop as a peer, {length:,} steps", partial(loop_as_peer, length), "the loop alone", partial(sb3_return, KINDS["vector"][0], length), returns)

@@ -34,9 +34,10 @@ class ScaleImage:
 
 def require_numbers(x: np.ndarray, stages: Sequence[Mapping[str, Any]], is_single: bool, element_text: Callable[[int], str] = str) -> None:
     """Raises ValueError if a value of the observations `x` [batch, width] is not finite, unless one of the `stages` reads it as an image."""
-    wrong = ~np.isfinite(x) | (x == HOLE)
-    if not wrong.any():
+    # For one observation, counting takes a fraction of the time of `any` and `all`.
+    if np.count_nonzero(np.isfinite(x)) == x.size and not np.count_nonzero(x == HOLE):
         return
+    wrong = ~np.isfinite(x) | (x == HOLE)
     for stage in stages:
         if stage["kind"] == "image":
             wrong[:, stage["from"] : stage["from"] + stage["size"]] = False
