@@ -102,7 +102,7 @@ describe('one sentence for each wrong value', () => {
     ],
     [
       `simulate --report ${nothing}/x`,
-      `Cannot write the report to ${nothing}/x (--report): ENOENT: no such file or directory, open '${nothing}/x'.`,
+      `Cannot write the report of a simulation to ${nothing}/x (--report): ENOENT: no such file or directory, open '${nothing}/x'.`,
     ],
     [`simulate --scenario ${nothing}`, `Cannot read the scenario ${nothing}: ENOENT: no such file or directory, open '${nothing}'.`],
     ['completion tcsh', 'There is no completion for tcsh; did you mean bash?'],

@@ -5,11 +5,8 @@
  */
 
 import { consensusLevels } from '../../average/period.ts'
-import { layout } from '../../engines/layout/layout.ts'
 import { hasTrials } from '../../envs/contract/options/trials.ts'
-import { asTrained } from '../../envs/rehearsal/fit/upgrade-players.ts'
 import { createLearner } from '../../learn/learner.ts'
-import { actorAlone } from '../../learn/networks/actor-alone.ts'
 import { createNetwork } from '../../network/host.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
 import type { Ending, Observed } from '../../observe/dashboard/source.ts'
@@ -21,13 +18,10 @@ import { Keeper } from '../../peer/keeper.ts'
 import { Peer } from '../../peer/peer.ts'
 import { learnerSettings, type PeerPorts } from '../../peer/run/run.ts'
 import { peerStatus } from '../../peer/status.ts'
-import { policyFacts } from '../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Log } from '../../ports/log.ts'
-import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { loadIdentity } from '../../store/identity.ts'
 import { nextIncarnation } from '../../store/incarnation.ts'
-import { policyTensors } from '../../store/policy-file.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeInvitation } from '../../wire/invitation.ts'
 import { requireOwn } from '../../wire/manifest.ts'
@@ -191,22 +185,13 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     },
     watch: null,
   }
-  /** Returns the policy in the file format of `grapevine export`. */
-  const policy = async (): Promise<Uint8Array> => {
-    const { parameters, normalisers: all, version, steps } = await run.learner.snapshot()
-    const { environment: stated, wrappers, algorithm, network: shape, normalisers } = actorAlone({ ...manifest, normalisers: all })
-    const { returnMean } = run.learner.progress()
-    const environment = { ...stated, options: asTrained(stated, stated.options) }
-    const replica = { environment, wrappers, algorithm: algorithm.id, network: shape, normalisers, run: run.id, version, steps, returnMean }
-    return sealTensors(policyTensors({ facts: { ...policyFacts(replica), environment: stated }, parameters }, layout(shape).slices))
-  }
   const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
   const recorder = new Recorder(observed, page)
   const reads: Readonly<Record<string, () => unknown>> = {
     ...recorder.routes,
     '/api/invitation': () => ({ invitation: null, commands: [...Object.keys(observed.commands), 'export'], plays: true }),
   }
-  const commands: Readonly<Record<string, (peer: string) => unknown>> = { ...observed.commands, export: policy }
+  const commands: Readonly<Record<string, (peer: string) => unknown>> = { ...observed.commands, export: () => policyFile(run) }
   let stopPlay: (() => void) | null = null
   answers = (message) => {
     if ('share' in message) {
@@ -251,9 +236,8 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     emit,
   })
   keeper.start()
-  // This module is imported last, so that training does not wait for its download. The page asks for the policy to play only after
-  // `joined`.
-  const { playInTab } = await import('./play.ts')
+  // These modules are imported last, so that training does not wait for their download. The page needs them only after `joined`.
+  const [{ playInTab }, { policyFile }] = await Promise.all([import('./play.ts'), import('./policy-file.ts')])
   tell({ joined: true })
 }
 
